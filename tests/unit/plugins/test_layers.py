@@ -29,6 +29,7 @@ LAYERS = (
     "_volume",
     "_network",
     "_guest",
+    "_ha",
     "_vm",
     "_template_publish",
     "_host",
