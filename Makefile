@@ -4,7 +4,7 @@ PYTHON ?= python3
 VENV := .venv/bin
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test lint sanity unit integration faults molecule onboarding networks bench soak test-vm-hosts lab-up lab-down docs build clean venv venv-demo
+.PHONY: help demo test lint sanity unit integration faults molecule onboarding networks ha bench soak test-vm-hosts lab-up lab-down docs build clean venv venv-demo
 
 help: ## list all targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1#\2/p' $(MAKEFILE_LIST) | awk -F'#' '{printf "  make %-12s %s\n", $$1, $$2}'
@@ -38,6 +38,9 @@ onboarding: venv ## test the installation of bare hosts; replaces and stops the 
 
 networks: venv ## test the interfaces of hosts and their rollback, in a lab of its own (root)
 	@$(VENV)/python -m tools.run_tests networks
+
+ha: venv ## test high availability with failures of VMs, hosts, and networks, in a lab of its own (root)
+	@$(VENV)/python -m tools.run_tests ha
 
 bench: venv ## run benchmarks, and compare with other tools (root)
 	@$(VENV)/python -m tools.run_tests lab-up benchmarks

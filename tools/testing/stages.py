@@ -95,7 +95,7 @@ def soak(runner: Runner) -> Counts:
     for seed in SOAK_SEEDS:
         counts += tests("tests/onboarding/test_interrupted.py", f"--fault-seed={seed}")(runner)
         counts += tests("tests/networks/test_rollback.py", "-k", "killed", f"--fault-seed={seed}")(runner)
-    return counts
+    return counts + tests("tests/ha", "-m", "soak")(runner)
 
 
 def lab(*arguments: str, names: Sequence[str] = LABS[:1]) -> Callable[[Runner], Counts]:
@@ -157,6 +157,7 @@ STAGES: dict[str, Callable[[Runner], Counts]] = {
     "onboarding": tests("tests/onboarding"),
     "lab-lifecycle": tests("tests/lab_lifecycle"),
     "networks": lambda runner: pytest(runner, "tests/networks", KVMOPS_LAB_NAME=LABS[1]),
+    "ha": lambda runner: pytest(runner, "tests/ha", "-m", "not soak", KVMOPS_LAB_NAME=LABS[1]),
     "lab-down": lab("down", names=LABS),
     # -rP prints the output of passed tests, which contains the measured times.
     "benchmarks": tests("tests/benchmarks", "-rP"),
@@ -168,5 +169,5 @@ WITHOUT_LAB = frozenset({"lint", "sanity", "unit"})
 EXCLUSIVE = frozenset({"benchmarks"})
 NEEDS_LAB = frozenset({"integration", "faults", "property", "benchmarks", "vm-hosts", "soak"})
 # These start and stop their own labs. Those with another lab than the default one run beside the others.
-OTHER_LAB = ("lab-lifecycle", "networks")
+OTHER_LAB = ("lab-lifecycle", "networks", "ha")
 OWN_LAB = (*OTHER_LAB, "molecule", "onboarding")

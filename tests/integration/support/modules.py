@@ -106,6 +106,11 @@ class Modules:
 
         return wait
 
+    def disconnect(self, host: str) -> None:
+        """End the connection to a host that has lost its power."""
+        if host in self._servers:
+            self._servers.pop(host).close()
+
     def _server(self, host: str) -> _Server:
         if host not in self._servers or not self._servers[host].is_running:
             self._servers[host] = _Server(host)
@@ -160,6 +165,10 @@ class _Server:
     def is_running(self) -> bool:
         """Whether the process runs. It ends when the host stops."""
         return self._process.poll() is None
+
+    def close(self) -> None:
+        self._process.kill()
+        self._process.wait()
 
     def run(self, module: str, args: Mapping[str, Any], check: bool, diff: bool) -> dict[str, Any]:
         """Return the result of a module."""
