@@ -4,6 +4,9 @@ requires_ansible: ">=2.18.0"
 action_groups:
   kvm:
     - kvm_fleet
+    - kvm_ha
+    - kvm_ha_host
+    - kvm_ha_info
     - kvm_host
     - kvm_host_check
     - kvm_host_info

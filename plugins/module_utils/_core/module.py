@@ -59,19 +59,20 @@ class KvmModule(AnsibleModule):
 class ListModule(KvmModule):
     """A module that manages one object, such as a pool, or a list of objects in an option such as `pools`.
 
-    `options` is the argument spec of an object, and `common` that of the options for the whole task.
+    `options` is the argument spec of an object, and `common` that of the options for the whole task. The option
+    `key` names the object.
     """
 
-    def __init__(self, list_option: str, options: dict[str, Any], common: dict[str, Any]) -> None:
+    def __init__(self, list_option: str, options: dict[str, Any], common: dict[str, Any], key: str = "name") -> None:
         self._list_option = list_option
         entries = {"type": "list", "elements": "dict", "options": options}
         single = {name: {**option, "required": False} for name, option in options.items()}
-        required = [name for name, option in options.items() if option.get("required") and name != "name"]
+        required = [name for name, option in options.items() if option.get("required") and name != key]
         super().__init__(
             argument_spec={**common, **single, list_option: entries},
             mutually_exclusive=[(list_option, name) for name in options],
-            required_one_of=[("name", list_option)],
-            required_by={"name": required} if required else {},
+            required_one_of=[(key, list_option)],
+            required_by={key: required} if required else {},
             supports_check_mode=True,
         )
 
@@ -179,4 +180,4 @@ def _errors(outcomes: Sequence[Outcome]) -> Result:
     if not errors:
         return {}
     prefix = f"{len(errors)} of {len(outcomes)} failed, the others succeeded: " if len(outcomes) > 1 else ""
-    return {"failed": True, "errors": errors, "msg": prefix + " ".join(errors.values())}
+    return {"failed": True, "errors": errors, "msg": prefix + " ".join(dict.fromkeys(errors.values()))}

@@ -14,7 +14,7 @@ import dataclasses
 import time
 from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import field
 from itertools import groupby
 from typing import Any, Callable, Generic, TypeVar
@@ -168,6 +168,8 @@ class Resource(Generic[Spec]):
     order: Callable[[Spec], Any] = lambda _spec: 0
     # Return the delay in seconds between this plan and objects with a higher order.
     delay_after: Callable[[Spec, Plan], float] = lambda _spec, _plan: 0
+    # Return the context in which a group of objects is changed and waited for. It stores its errors in the outcomes.
+    around: Callable[[Sequence[Outcome]], AbstractContextManager[Any]] = nullcontext
 
 
 def read_specs(read: Callable[[Any], Spec], entries: Iterable[Any]) -> list[Spec]:
@@ -255,9 +257,10 @@ def _groups(resource: Resource[Spec], pairs: Sequence[Pair[Spec]]) -> Iterator[l
 def _apply_plans(host: Hypervisor, resource: Resource[Spec], pairs: Sequence[Pair[Spec]], parallel: int) -> float:
     """Apply the plans of one group and wait for its objects. Return the delay before the next group in seconds."""
     changed = [(spec, outcome) for spec, outcome in pairs if outcome.changed]
-    _for_each(parallel, changed, lambda _spec, outcome: outcome.plan.apply(host))
     waiting = [(spec, outcome) for spec, outcome in pairs if resource.needs_wait(spec)]
-    _for_each(_MAX_WAITING, waiting, lambda spec, _outcome: resource.wait_until_ready(host, spec))
+    with resource.around([outcome for _spec, outcome in changed]):
+        _for_each(parallel, changed, lambda _spec, outcome: outcome.plan.apply(host))
+        _for_each(_MAX_WAITING, waiting, lambda spec, _outcome: resource.wait_until_ready(host, spec))
     return max((resource.delay_after(spec, outcome.plan) for spec, outcome in changed if not outcome.error), default=0)
 
 
@@ -274,6 +277,17 @@ _MAX_WAITING = 32
 Pair = tuple[Spec, Outcome]
 
 
+@contextmanager
+def errors_of(outcomes: Sequence[Outcome]) -> Iterator[None]:
+    """Store an error of the block in the outcomes, after earlier errors."""
+    try:
+        with libvirt_errors(", ".join(outcome.name for outcome in outcomes)):
+            yield
+    except KvmError as error:
+        for outcome in outcomes:
+            outcome.error = KvmError(f"{outcome.error} {error}") if outcome.error else error
+
+
 def _for_each(parallel: int, pairs: Sequence[Pair[Spec]], function: Callable[[Spec, Outcome], None]) -> None:
     """Call `function` for each object without an error, in up to `parallel` threads. Store errors in the outcomes."""
 
@@ -281,11 +295,8 @@ def _for_each(parallel: int, pairs: Sequence[Pair[Spec]], function: Callable[[Sp
         spec, outcome = pair
         if outcome.error:
             return
-        try:
-            with libvirt_errors(outcome.name):
-                function(spec, outcome)
-        except KvmError as error:
-            outcome.error = error
+        with errors_of([outcome]):
+            function(spec, outcome)
 
     if parallel == 1 or len(pairs) <= 1:
         for pair in pairs:

@@ -13,6 +13,7 @@ from .._core.hypervisor import Hypervisor
 from .._core.locks import lock_objects
 from .._core.plan import Outcome, Plan, Resource, converge
 from .._domain_xml.devices.disk import Disk, format_of, source_of
+from .._ha.operation import Operation, with_cluster
 from .._libvirt.domain_status import status_of
 from .._vm.disks import volume_of
 from .._vm.state import VmState, read_domain
@@ -54,4 +55,5 @@ def converge_moves(host: Hypervisor, specs: Sequence[DiskMoveSpec], dry_run: boo
     """Move the disks of all VMs as requested, one VM after the other."""
     names = [] if dry_run else [spec.name for spec in specs]
     with lock_objects(host.uri, names, max((spec.timeout for spec in specs), default=0)):
-        return converge(host, DISK_MOVE, specs, dry_run)
+        resource = with_cluster(host, DISK_MOVE, lambda spec, _plan: Operation(pools=[m.pool for m in spec.moves]))
+        return converge(host, resource, specs, dry_run)

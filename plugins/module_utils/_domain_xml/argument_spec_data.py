@@ -37,6 +37,23 @@ INDEX: dict[str, Any] = json.loads(r"""
   "metadata": {"type": "dict"},
   "fleet": {"type": "str"},
   "autostart": {"type": "bool"},
+  "ha": {
+   "type": "dict",
+   "options": {
+    "enabled": {"type": "bool", "default": true},
+    "priority": {"type": "int"},
+    "prefer": {"type": "list", "elements": "str"},
+    "avoid": {"type": "list", "elements": "str"},
+    "migrate": {"type": "bool"},
+    "start_after": {"type": "list", "elements": "str"},
+    "keep_with": {"type": "list", "elements": "str"},
+    "keep_apart": {"type": "list", "elements": "str"},
+    "monitor_interval": {"type": "int"},
+    "max_restarts": {"type": "int"},
+    "stop_timeout": {"type": "int"},
+    "maintenance": {"type": "bool"}
+   }
+  },
   "cloud_init": {
    "type": "dict",
    "options": {

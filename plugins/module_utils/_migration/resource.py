@@ -12,7 +12,8 @@ from typing import Any
 
 from .._core.hypervisor import Hypervisor
 from .._core.locks import lock_objects
-from .._core.plan import Outcome, Resource, converge
+from .._core.plan import Outcome, Plan, Resource, converge
+from .._ha.operation import Operation, with_cluster
 from .job import Report, statistics
 from .peer import peer, peers_of
 from .plan import MigrationPlanner
@@ -42,9 +43,17 @@ def converge_migrations(
     resource: Resource[MigrationSpec] = Resource(
         name=lambda spec: spec.name, plan=lambda _host, spec: planner.plan(spec), facts=_facts
     )
+
+    def operation(spec: MigrationSpec, _plan: Plan) -> Operation:
+        destination = spec.uri, peer(host, spec.uri).connection.getHostname()
+        return Operation(destination=destination, companions=[other.name for other in specs])
+
+    def elsewhere(spec: MigrationSpec) -> Plan | None:
+        return Plan(spec.name) if find_vm(peer(host, spec.uri), spec.name) else None
+
     names = [] if dry_run else [spec.name for spec in specs]
     with lock_objects(host.uri, names, _LOCK_SECONDS), peers_of(host):
-        return converge(host, resource, specs, dry_run, parallel)
+        return converge(host, with_cluster(host, resource, operation, elsewhere), specs, dry_run, parallel)
 
 
 class Progress:

@@ -5,19 +5,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
+from .._core.errors import KvmError
 from .._core.hypervisor import Hypervisor
 from .._core.locks import lock_objects
-from .._core.plan import Outcome, Resource, converge
+from .._core.plan import Outcome, Resource, converge, errors_of
+from .._ha.operation import Operation, with_cluster
 from .._storage.state import refresh
 from .._vm.snapshots import snapshot_facts
 from .create import pauses, stale_pools
 from .plan import SnapshotPlanner
-from .spec import FROZEN, SnapshotSpec
+from .spec import FROZEN, REVERTED, SnapshotSpec
 
 _LOCK_SECONDS = 600
 
@@ -43,11 +46,25 @@ def converge_snapshots(
     )
     names = [] if dry_run else [spec.vm for spec in specs]
     with lock_objects(host.uri, names, _LOCK_SECONDS):
-        if consistent and not dry_run:
-            planned = converge(host, resource, specs, dry_run=True)
-            changed = [replace(spec, state=FROZEN) for spec, outcome in zip(specs, planned) if outcome.changed]
-            frozen = converge(host, resource, changed, dry_run, parallel=max(len(changed), 1))
-            failed = [outcome for outcome in frozen if outcome.error]
-            if failed:
-                return failed
-        return converge(host, resource, specs, dry_run, parallel)
+        guarded = resource
+        if any(spec.state != FROZEN for spec in specs):
+            guarded = with_cluster(host, resource, lambda spec, _plan: Operation(may_stop=spec.state == REVERTED))
+
+        @contextmanager
+        def frozen(outcomes: Sequence[Outcome]) -> Iterator[None]:
+            """Freeze the guests as late as possible. If this fails for one, no snapshot is created."""
+            changed = {outcome.name for outcome in outcomes}
+            freezes = [replace(spec, state=FROZEN) for spec in specs if spec.vm in changed]
+            with guarded.around(outcomes):
+                with errors_of([outcome for outcome in outcomes if not outcome.error]):
+                    _require_success(outcomes)
+                    _require_success(converge(host, resource, freezes, dry_run, parallel=len(freezes)))
+                yield
+
+        return converge(host, replace(guarded, around=frozen) if consistent else guarded, specs, dry_run, parallel)
+
+
+def _require_success(outcomes: Sequence[Outcome]) -> None:
+    errors = [str(outcome.error) for outcome in outcomes if outcome.error]
+    if errors:
+        raise KvmError(" ".join(errors))

@@ -19,6 +19,7 @@ from .._domain_xml.custom_xml import EXTRA_XML, XML_TRANSFORM
 from .._domain_xml.devices.registry import BY_OPTION
 from .._domain_xml.ignition import OPTION as IGNITION
 from .._domain_xml.properties.domain_properties import DomainProperties
+from .._ha.spec import VM_OPTION as HA
 from .cloud_init import CLOUD_INIT
 from .install.spec import INSTALL
 
@@ -126,6 +127,7 @@ _METADATA_OPTIONS: dict[str, Any] = {
     ),
     "fleet": option("Fleet of the VM. An empty string removes it."),
     "autostart": option("Start the VM when the host boots.", "bool"),
+    "ha": HA,
 }
 
 _GUEST_OPTIONS: dict[str, Any] = {

@@ -18,6 +18,7 @@ from .._core.wait import wait_for
 from .._domain_xml.argument_spec import member_arguments
 from .._libvirt.domain_status import reason_not_running
 from .facts import read_current_facts
+from .ha import with_ha
 from .plan import plan_for
 from .spec import VmSpec, check_list
 from .state import require_domain
@@ -105,7 +106,8 @@ def converge_vms(
     host.mac_owners = {**{nic["mac"]: vm for nic, vm in nics if "mac" in nic}, **host.mac_owners}
     names = [] if dry_run else [spec.name for spec in specs]
     with lock_objects(host.uri, names, max((spec.timeout for spec in specs), default=0)):
-        return converge(host, vm_resource(brief), specs, dry_run, parallel, tuple(turn) if turn else None)
+        resource = with_ha(host, vm_resource(brief), turn)
+        return converge(host, resource, specs, dry_run, parallel, tuple(turn) if turn else None)
 
 
 def turns_of(specs: Sequence[VmSpec], outcomes: Sequence[Outcome]) -> list[tuple[int, int]]:

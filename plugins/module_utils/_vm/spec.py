@@ -19,6 +19,7 @@ from .._domain_xml.argument_spec_data import INDEX
 if TYPE_CHECKING:
     from .._domain_xml.custom_xml import CustomXml
     from .._domain_xml.devices.device import DeviceSpec
+    from .._ha.spec import HaSpec
     from .cloud_init import CloudInit
     from .install.spec import Install
 
@@ -56,6 +57,7 @@ class VmSpec:
     ignition: str | None = field(default=None, repr=False)
     custom_xml: CustomXml | None = None
     install: Install | None = None
+    ha: HaSpec | None = None
     # Start order of the members of a fleet (reversed when stopping), and delay in seconds before the next ones.
     start_order: int = 0
     start_delay: int = 0
@@ -100,6 +102,7 @@ class VmSpec:
             "ignition": _ignition(params),
             "install": _install(params),
             "custom_xml": _custom_xml(params),
+            "ha": _ha(name, params),
             "health_check": _health_check(params),
         }
         expected = params.get("expected") or {}
@@ -114,6 +117,14 @@ def _mac_range(params: Mapping[str, Any]) -> range | None:
     from .macs import parse_range
 
     return parse_range(params["mac_range"])
+
+
+def _ha(name: str, params: Mapping[str, Any]) -> HaSpec | None:
+    if "ha" not in params:
+        return None
+    from .._ha.spec import HaSpec
+
+    return HaSpec.from_vm_option(name, params["ha"])
 
 
 def _cloud_init(params: Mapping[str, Any]) -> CloudInit | None:

@@ -8,6 +8,13 @@
   # Other clusters of the play are not changed.
   when: host_maintenance_host in host_maintenance_hosts
   block:
+    - name: Read the VMs with high availability
+      kvmops.datacenter.kvm_ha_info:
+        uri: "{{ host_maintenance_uri | default(omit) }}"
+      register: __host_maintenance_ha_info
+      when: __host_maintenance_is_source
+      any_errors_fatal: true
+
     - name: Choose the destinations of the VMs
       ansible.builtin.import_tasks: choose.yml
 
@@ -26,6 +33,19 @@
         mode: "0755"
       when: __host_maintenance_writes_state
 
+    - name: End the standby
+      kvmops.datacenter.kvm_ha_host:
+        standby: false
+        timeout: 900
+        uri: "{{ host_maintenance_uri | default(omit) }}"
+      register: __host_maintenance_standby
+      when: inventory_hostname == host_maintenance_host and not __host_maintenance_enters
+      any_errors_fatal: true
+
+    - name: Check again which VMs the cluster allows to return
+      ansible.builtin.include_tasks: choose.yml
+      when: hostvars[host_maintenance_host].__host_maintenance_standby.node.name is defined
+
     - name: Migrate the VMs
       ansible.builtin.import_tasks: move.yml
 
@@ -35,6 +55,15 @@
         must_exist: "{{ __host_maintenance_power_specs | map(attribute='name') }}"
         uri: "{{ host_maintenance_uri | default(omit) }}"
       when: inventory_hostname == host_maintenance_host and __host_maintenance_power_specs | length > 0
+
+    # In check mode, the VMs that cannot be migrated are still running.
+    - name: Let the cluster move its running VMs
+      kvmops.datacenter.kvm_ha_host:
+        standby: true
+        uri: "{{ host_maintenance_uri | default(omit) }}"
+      when:
+        - __host_maintenance_enters and __host_maintenance_ha_info.cluster.node is defined
+        - not (ansible_check_mode and __host_maintenance_power_specs)
 
     - name: Delete the maintenance state
       ansible.builtin.file:

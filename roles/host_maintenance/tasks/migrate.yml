@@ -1,6 +1,7 @@
 ---
 - name: Migrate VMs to the hosts with the lowest load
   vars:
+    __host_maintenance_ha_facts: []
     __host_maintenance_targets: >-
       {{ __host_maintenance_requested_hosts | intersect(__host_maintenance_active_hosts) | difference(__host_maintenance_closed_hosts) }}
     __host_maintenance_departed_vms: "{{ __host_maintenance_requested_departures }}"

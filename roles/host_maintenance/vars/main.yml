@@ -32,6 +32,11 @@ __host_maintenance_record: "{{ __host_maintenance_facts.maintenance.vms | defaul
 __host_maintenance_left_vms: >-
   {{ __host_maintenance_record | dict2items | rejectattr('value.host', 'eq', host_maintenance_host) | map(attribute='key') }}
 
+# Running VMs with high availability. The cluster moves them away itself, and restarts those that it must not migrate.
+__host_maintenance_ha_facts: "{{ (__host_maintenance_ha_info.cluster.vms | default({})).values() | rejectattr('state', 'eq', 'stopped') }}"
+__host_maintenance_ha_vms: "{{ __host_maintenance_ha_facts | map(attribute='name') }}"
+__host_maintenance_restarted_vms: "{{ __host_maintenance_ha_facts | rejectattr('migrate') | map(attribute='name') }}"
+
 # VMs on this host, and those of them to migrate.
 __host_maintenance_vms: "{{ __host_maintenance_vm_info.vms }}"
 __host_maintenance_stopped_vms: "{{ __host_maintenance_vms | rejectattr('state', 'in', ['running', 'paused']) | map(attribute='name') }}"
@@ -39,7 +44,8 @@ __host_maintenance_shut_down_vms: >-
   {{ __host_maintenance_record | dict2items | selectattr('value.host', 'eq', host_maintenance_host)
      | selectattr('value.state', 'in', ['running', 'paused']) | map(attribute='key') | select('in', __host_maintenance_stopped_vms) }}
 __host_maintenance_names: >-
-  {%- set names = __host_maintenance_vms | map(attribute='name') if __host_maintenance_is_source else [] -%}
+  {%- set names = __host_maintenance_vms | map(attribute='name') | reject('in', __host_maintenance_restarted_vms) | list
+                  if __host_maintenance_is_source else [] -%}
   {{ names | difference(__host_maintenance_shut_down_vms) if __host_maintenance_enters else names | intersect(__host_maintenance_left_vms) }}
 __host_maintenance_targets: >-
   {{ __host_maintenance_active_hosts | difference(__host_maintenance_closed_hosts + [host_maintenance_host])
@@ -57,9 +63,16 @@ __host_maintenance_plan: >-
   {{ __host_maintenance_vms | selectattr('name', 'in', __host_maintenance_names) | kvmops.datacenter.destinations(hosts) }}
 __host_maintenance_strategy_by_vm: >-
   {{ dict(__host_maintenance_plan.problems | product([host_maintenance_strategy])) | combine(host_maintenance_strategies) }}
+# A VM with high availability cannot be left on a host in standby, and need not return to it.
 __host_maintenance_blocked_vms: >-
-  {{ __host_maintenance_plan.problems | select('in', __host_maintenance_strategy_by_vm | dict2items | selectattr('value', 'eq', 'fail')
-                                               | map(attribute='key')) }}
+  {%- set names = [] -%}
+  {%- for name in __host_maintenance_plan.problems -%}
+  {%- set strategy = __host_maintenance_strategy_by_vm[name] -%}
+  {%- if (__host_maintenance_enters and strategy != 'shut_down' if name in __host_maintenance_ha_vms else strategy == 'fail') -%}
+  {%- set _ = names.append(name) -%}
+  {%- endif -%}
+  {%- endfor -%}
+  {{ names }}
 
 # The state to write.
 __host_maintenance_writes_state: >-
@@ -83,7 +96,8 @@ __host_maintenance_routes: >-
   {%- set _ = routes.update({name: target}) -%}
   {%- endfor -%}
   {%- endfor -%}
-  {{ routes | combine(__host_maintenance_plan.destinations) }}
+  {{ routes | combine(__host_maintenance_plan.destinations) | dict2items
+     | rejectattr('key', 'in', __host_maintenance_ha_vms if __host_maintenance_enters else []) | items2dict }}
 __host_maintenance_departed_vms: "{{ __host_maintenance_left_vms if __host_maintenance_is_source else [] }}"
 __host_maintenance_is_source: >-
   {{ inventory_hostname == host_maintenance_host if __host_maintenance_enters

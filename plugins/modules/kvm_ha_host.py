@@ -1,0 +1,78 @@
+#!/usr/bin/python
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: kvm_ha_host
+short_description: Put a host of the cluster into standby
+version_added: 1.0.0
+author:
+  - KVM Ops (@kvmops)
+description:
+  - In standby, the cluster moves its running VMs from this host to others, and starts none on it. The task waits for this.
+  - Standby is refused if the cluster would have to stop a VM. VMs do not return when it ends.
+  - The role C(host_maintenance) uses this module. It also moves stopped VMs and VMs without high availability, and returns them.
+  - A host without a cluster is not changed.
+options:
+  standby:
+    description: Whether the host is in standby.
+    type: bool
+    required: true
+  timeout:
+    description: Maximum time in seconds to wait for the cluster.
+    type: int
+    default: 3600
+extends_documentation_fragment:
+  - kvmops.datacenter.kvm.connection
+  - kvmops.datacenter.kvm.attributes
+  - kvmops.datacenter.kvm.actiongroup
+seealso:
+  - module: kvmops.datacenter.kvm_ha
+"""
+
+EXAMPLES = r"""
+- name: Move the VMs of the cluster to other hosts
+  kvmops.datacenter.kvm_ha_host:
+    standby: true
+
+- name: Let the host run VMs again
+  kvmops.datacenter.kvm_ha_host:
+    standby: false
+"""
+
+RETURN = r"""
+node:
+  description: The C(name) of the host in the cluster, and the C(vms) that leave it. Empty without a cluster.
+  returned: success
+  type: dict
+plan:
+  description: The changes that were made, or would be made in check mode, each with a C(summary).
+  returned: success
+  type: list
+  elements: dict
+"""
+
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
+    KvmModule,
+    connection_options,
+    module_result,
+    single_result,
+    timeout_option,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.standby import converge_standby
+
+
+def main() -> None:
+    options = {"standby": {"type": "bool", "required": True}, **timeout_option(3600), **connection_options()}
+    module = KvmModule(argument_spec=options, supports_check_mode=True)
+    with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
+        outcome = converge_standby(host, module.params["standby"], module.check_mode, module.params["timeout"])
+        report(single_result(outcome, "node", module._diff))
+
+
+if __name__ == "__main__":
+    main()
