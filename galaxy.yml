@@ -6,8 +6,8 @@ readme: README.md
 authors:
   - KVM Ops (https://github.com/kvmops)
 description: >-
-  Set up KVM hosts, and manage virtual machines, live migration, snapshots, templates, storage pools, volumes,
-  and virtual networks through libvirt, without a central server or database.
+  Set up KVM hosts, and manage virtual machines, live migration, high availability, snapshots, templates,
+  storage pools, volumes, and virtual networks through libvirt, without a central server or database.
 license_file: LICENSE
 tags:
   - infrastructure

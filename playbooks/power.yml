@@ -79,6 +79,12 @@
       run_once: true
       when: kvm_power_state == 'restarted'
 
+    - name: Wait until hosts with high availability have joined their cluster
+      kvmops.datacenter.kvm_ha_host:
+        timeout: 900
+        uri: "{{ kvm_uri | default(omit) }}"
+      when: kvm_power_state != 'stopped' and kvm_ha | default(false) | bool
+
     - name: Start the VMs
       ansible.builtin.import_role:
         name: kvmops.datacenter.vm_fleet

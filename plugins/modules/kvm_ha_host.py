@@ -12,15 +12,14 @@ version_added: 1.0.0
 author:
   - KVM Ops (@kvmops)
 description:
-  - In standby, the cluster moves its running VMs from this host to others, and starts none on it. The task waits for this.
-  - Standby is refused if the cluster would have to stop a VM. VMs do not return when it ends.
-  - The role C(host_maintenance) uses this module. It also moves stopped VMs and VMs without high availability, and returns them.
+  - In standby, the cluster moves its running VMs from this host to others, and starts none on it.
+  - The task waits until they have left. It is refused if the cluster would have to stop one of them.
+  - The role C(host_maintenance) uses this module. It also moves the other VMs of the host, and returns all of them.
   - A host without a cluster is not changed.
 options:
   standby:
-    description: Whether the host is in standby.
+    description: Whether the host is in standby. If not set, the task only waits until the host has joined the cluster.
     type: bool
-    required: true
   timeout:
     description: Maximum time in seconds to wait for the cluster.
     type: int
@@ -67,7 +66,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.standby impo
 
 
 def main() -> None:
-    options = {"standby": {"type": "bool", "required": True}, **timeout_option(3600), **connection_options()}
+    options = {"standby": {"type": "bool"}, **timeout_option(3600), **connection_options()}
     module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
         outcome = converge_standby(host, module.params["standby"], module.check_mode, module.params["timeout"])

@@ -49,7 +49,7 @@ cluster:
       description: Whether the whole cluster is in maintenance mode.
       type: bool
     nodes:
-      description: For each host, whether it is C(online), in C(standby), or C(unclean), which means failed and not yet fenced.
+      description: For each host, whether it is C(online), in C(standby), or C(unclean) (failed, and not yet fenced).
       type: dict
     vms:
       description:

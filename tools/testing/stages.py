@@ -37,7 +37,7 @@ def linters(runner: Runner) -> dict[str, list[str]]:
         "ruff": ["ruff", "check", "."],
         "ruff-format": ["ruff", "format", "--check", "."],
         "mypy-plugins": ["mypy", f"{linked}/plugins"],
-        "mypy-tools": ["mypy", "conftest.py", "tools"],
+        "mypy-tools": ["mypy", "conftest.py", "tools", "roles/ha_watchdog/files/VirtualDomain"],
         "mypy-tests": ["mypy", "tests", "--exclude", "^tests/lab/"],
         "mypy-lab": ["mypy", "--package", "kvmlab"],
         "yamllint": ["yamllint", "--strict", "."],

@@ -84,14 +84,14 @@ def _complete(host: Hypervisor, node: str, vms: list[str], before: Status, timeo
     return [f"VM '{name}' was restarted ({status.reasons(name)})." for name in failed]
 
 
-def converge_standby(host: Hypervisor, standby: bool, dry_run: bool, timeout: int) -> Outcome:
+def converge_standby(host: Hypervisor, standby: bool | None, dry_run: bool, timeout: int) -> Outcome:
     """Start or end the standby of this host. A host without a cluster is not changed."""
     member = read_member(host)
     if member is None:
         return Outcome(host.uri, Plan(host.uri))
-    node, change = member.node, SetStandby(member.node, standby)
+    node, change = member.node, SetStandby(member.node, bool(standby))
     before = current_status(host) if standby or dry_run else _joined(host, node, timeout)
-    outcome = Outcome(node, Plan(node, [change] if before.nodes[node]["standby"] != standby else []))
+    outcome = Outcome(node, Plan(node, [] if standby in (None, before.nodes[node]["standby"]) else [change]))
     vms = _check(host, change) if standby else []
     if not dry_run:
         with errors_of([outcome]):
