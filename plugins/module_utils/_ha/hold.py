@@ -200,8 +200,7 @@ class Coordinator(Generic[Spec]):
         if domain is None and job.destination and is_complete:
             run_agent(self._host, "save", vm.uuid, job.destination)
             return vm
-        xml = None if domain is None else parse_xml(domain.XMLDesc(0))
-        if xml is None or xml.find("devices/disk/mirror") is not None or read_metadata(xml).get("migration"):
+        if domain is None or _is_moving(parse_xml(domain.XMLDesc(0))):
             raise KvmError(f"The cluster does not restart VM '{vm.name}' until its interrupted task has run again.")
         run_agent(self._host, "save", vm.uuid)
         stays_off = job.operation.may_stop or job.operation.state == "stopped"
@@ -223,3 +222,8 @@ class Coordinator(Generic[Spec]):
             wait_until_idle(host, _SECONDS)
         commit(host, updates)
         return wait_until_idle(host, _SECONDS)
+
+
+def _is_moving(xml: Any) -> bool:
+    """Return whether a migration of a domain, or of one of its disks, is incomplete."""
+    return xml.find("devices/disk/mirror") is not None or bool(read_metadata(xml).get("migration"))

@@ -39,8 +39,10 @@ class UpdateResource(Change):
     @property
     def values(self) -> dict[str, Any] | None:
         """Return the fields that change, or None if the VM is removed."""
+        if self.after is None:
+            return None
         old = vars(self.before or ClusterVm(self.name, ""))
-        return self.after and {name: value for name, value in vars(self.after).items() if value != old[name]}
+        return {name: value for name, value in vars(self.after).items() if value != old[name]}
 
     def lines(self) -> Sequence[PlanEntry]:
         if self.values is None:

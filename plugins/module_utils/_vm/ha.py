@@ -43,7 +43,9 @@ def with_ha(host: Hypervisor, resource: Resource[VmSpec], turn: Sequence[int] | 
 
 
 def _enabled(spec: VmSpec) -> bool | None:
-    return False if spec.state == "absent" else spec.ha and spec.ha.state != "absent"
+    if spec.state == "absent":
+        return False
+    return None if spec.ha is None else spec.ha.state != "absent"
 
 
 def _operation(host: Hypervisor, spec: VmSpec, plan: Plan) -> Operation:

@@ -34,6 +34,7 @@ QEMU_IMG = frozenset({"convert", "resize", "commit", "rebase", "create", "amend"
 # Calls that never access the image of a VM, as "file:function call", by reason.
 ALLOWED: dict[str, set[str]] = {
     "files in temporary directories, and new files": {
+        "module_utils/_ha/cib.py:edit_cib write_text",
         "module_utils/_image/compression.py:_unzstd os.unlink",
         "module_utils/_image/qemu_img.py:convert qemu-img convert",
         "module_utils/_image/qemu_img.py:flatten qemu-img convert",
