@@ -7,6 +7,7 @@ action_groups:
     - kvm_ha
     - kvm_ha_host
     - kvm_ha_info
+    - kvm_ha_cluster
     - kvm_host
     - kvm_host_check
     - kvm_host_info

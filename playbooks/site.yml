@@ -30,6 +30,9 @@
 - name: Manage storage pools
   ansible.builtin.import_playbook: storage.yml
 
+- name: Manage high availability
+  ansible.builtin.import_playbook: ha.yml
+
 - name: Manage templates
   ansible.builtin.import_playbook: templates.yml
 

@@ -31,7 +31,7 @@ def read_context(host: Hypervisor, params: Mapping[str, Any]) -> Context:
     if not release.family:
         return Context(host, params, release, (), (), ())
     groups = package_groups(release.family, params)
-    installed, broken = _dpkg(host) if release.family.package_manager == "apt" else _rpm(host)
+    installed, broken = read_packages(host, release.family)
     missing = sorted({*release.family.packages(groups), *params["extra_packages"]} - installed)
     return Context(host, params, release, groups, missing, sorted(broken))
 
@@ -46,6 +46,11 @@ def package_groups(family: Family, params: Mapping[str, Any]) -> list[str]:
         "tuned": kernel.get("tuned_profile"),
     }
     return [*PROFILES[params["profile"]], *(group for group, is_required in optional.items() if is_required)]
+
+
+def read_packages(host: Hypervisor, family: Family) -> tuple[set[str], set[str]]:
+    """Return the completely and the partly installed packages."""
+    return _dpkg(host) if family.package_manager == "apt" else _rpm(host)
 
 
 def _dpkg(host: Hypervisor) -> tuple[set[str], set[str]]:

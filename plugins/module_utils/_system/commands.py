@@ -54,12 +54,17 @@ def interrupted_operations() -> list[str]:
     return sorted(os.listdir(JOURNAL)) if os.path.isdir(JOURNAL) else []
 
 
+def begin(operation: str) -> Change:
+    """Return the change that adds an operation to the journal. A later call of `activated` completes it."""
+    return _Begin(f"{JOURNAL}/{operation}", "", "")
+
+
 def activated(operation: str, changes: Iterable[Change], activation: Change, always: bool = False) -> list[Change]:
     """Return changes of files, followed by their activation. Unlike a handler, it survives an interrupted run."""
     files, entry = list(changes), f"{JOURNAL}/{operation}"
     if not (files or always or os.path.exists(entry)):
         return []
-    return [_Begin(entry, "", ""), *files, activation, _End(entry)]
+    return [begin(operation), *files, activation, _End(entry)]
 
 
 @dataclass(frozen=True)

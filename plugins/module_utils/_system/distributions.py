@@ -39,11 +39,18 @@ class Family:
         return sorted({name for group in groups for name in self.groups[group].split()})
 
 
-_COMMON = {"cockpit": "cockpit cockpit-machines", "ksm": "ksmtuned", "tuned": "tuned"}
+_COMMON = {
+    "cockpit": "cockpit cockpit-machines",
+    "ksm": "ksmtuned",
+    "tuned": "tuned",
+    "quorum_client": "corosync-qdevice",
+    "quorum_server": "corosync-qnetd",
+}
 _APT = {
     "minimal": "dnsmasq-base libvirt-clients libvirt-daemon-system netcat-openbsd nftables openssh-client openssl "
     "python3-jmespath python3-libvirt python3-lxml qemu-system-x86 qemu-utils xorriso",
     "standard": "gir1.2-libosinfo-1.0 nfs-common osinfo-db ovmf python3-gi qemu-block-extra swtpm swtpm-tools",
+    "ha": "corosync fence-agents ipmitool pacemaker pacemaker-cli-utils pcs resource-agents",
     "exporters": f"{LIBVIRT_EXPORTER} {NODE_EXPORTER}",
     **_COMMON,
 }
@@ -51,6 +58,7 @@ _DNF = {
     "minimal": "libvirt libvirt-client nftables openssh-clients openssl python3-jmespath python3-libvirt python3-lxml "
     "qemu-img qemu-kvm xorriso",
     "standard": "edk2-ovmf libosinfo nfs-utils osinfo-db python3-gobject-base swtpm swtpm-tools",
+    "ha": "corosync fence-agents-all pacemaker pcs resource-agents",
     "exporters": "node-exporter",
     **_COMMON,
 }

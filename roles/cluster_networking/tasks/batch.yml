@@ -7,10 +7,13 @@
   when: __cluster_networking_failed_hosts | length > 0
 
 - name: Install packages
-  ansible.builtin.include_tasks:
-    file: packages.yml
+  ansible.builtin.include_role:
+    name: kvmops.datacenter.host_onboarding
+    tasks_from: install.yml
     apply:
       tags: [interfaces]
+  vars:
+    __host_onboarding_install: "{{ __cluster_networking_plan.host }}"
   when: inventory_hostname in __cluster_networking_batch and __cluster_networking_plan.host.missing_packages | length > 0
 
 - name: Change the hosts of this batch

@@ -43,21 +43,10 @@
             argv: [apt-get, install, --fix-broken, --yes, --no-remove, --no-install-recommends, -o, DPkg::Lock::Timeout=600]
           changed_when: true
 
-    - name: Install the packages with apt
-      ansible.builtin.apt:
-        name: "{{ __host_onboarding_facts.missing_packages }}"
-        update_cache: true
-        install_recommends: false
-        fail_on_autoremove: true
-        lock_timeout: 600
-      when: __host_onboarding_facts.package_manager == 'apt'
-
-    - name: Install the packages with dnf
-      ansible.builtin.dnf:
-        name: "{{ __host_onboarding_facts.missing_packages }}"
-        install_weak_deps: false
-        lock_timeout: 600
-      when: __host_onboarding_facts.package_manager == 'dnf'
+    - name: Install the missing packages
+      ansible.builtin.import_tasks: install.yml
+      vars:
+        __host_onboarding_install: "{{ __host_onboarding_facts }}"
 
     - name: Delete the installation from the journal
       ansible.builtin.file:

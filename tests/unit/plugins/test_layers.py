@@ -37,6 +37,7 @@ LAYERS = (
     "_host_trust",
     "_host_setup",
     "_host_check",
+    "_cluster",
     "_security_group",
     "_host_network",
     "_disk_move",

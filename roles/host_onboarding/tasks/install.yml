@@ -1,13 +1,14 @@
 ---
+# Other roles use these tasks too. __host_onboarding_install has package_manager and missing_packages.
 - name: Show the packages to install
   ansible.builtin.debug:
-    msg: install {{ __cluster_networking_plan.host.missing_packages | join(', ') }}
+    msg: install {{ __host_onboarding_install.missing_packages | join(', ') }}
   changed_when: true
   when: ansible_check_mode
 
 - name: Install the packages with apt
   ansible.builtin.apt:
-    name: "{{ __cluster_networking_plan.host.missing_packages }}"
+    name: "{{ __host_onboarding_install.missing_packages }}"
     update_cache: true
     install_recommends: false
     fail_on_autoremove: true
@@ -15,11 +16,11 @@
   environment:
     # Ubuntu would restart services, such as libvirt-guests.
     NEEDRESTART_SUSPEND: "1"
-  when: not ansible_check_mode and __cluster_networking_plan.host.package_manager == 'apt'
+  when: not ansible_check_mode and __host_onboarding_install.package_manager == 'apt'
 
 - name: Install the packages with dnf
   ansible.builtin.dnf:
-    name: "{{ __cluster_networking_plan.host.missing_packages }}"
+    name: "{{ __host_onboarding_install.missing_packages }}"
     install_weak_deps: false
     lock_timeout: 600
-  when: not ansible_check_mode and __cluster_networking_plan.host.package_manager == 'dnf'
+  when: not ansible_check_mode and __host_onboarding_install.package_manager == 'dnf'

@@ -1,0 +1,28 @@
+---
+# Manages the high availability cluster. docs/inventory.md describes the variables.
+- name: Manage high availability
+  hosts: kvm_hosts
+  gather_facts: false
+  tags: [ha]
+  tasks:
+    - name: Skip hosts without high availability, and hosts without libvirt in check mode
+      ansible.builtin.meta: end_host
+      when: not kvm_ha | default(false) | bool or host_onboarding_result_bare | default(false)
+      tags: [always]
+
+    - name: Manage the cluster
+      ansible.builtin.import_role:
+        name: kvmops.datacenter.ha_watchdog
+      vars:
+        ha_watchdog_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
+        ha_watchdog_state: "{{ kvm_ha_state | default('present') }}"
+        ha_watchdog_name: "{{ kvm_cluster | default('kvm_hosts') }}"
+        ha_watchdog_profile: "{{ kvm_ha_profile | default('cautious') }}"
+        ha_watchdog_timeouts: "{{ kvm_ha_timeouts | default({}) }}"
+        ha_watchdog_addresses: "{{ kvm_ha_addresses | default([]) }}"
+        ha_watchdog_fence_devices: "{{ kvm_ha_fence_devices | default([]) }}"
+        ha_watchdog_without_fencing: "{{ kvm_ha_without_fencing | default(false) }}"
+        ha_watchdog_quorum_device: "{{ kvm_ha_quorum_device | default(omit) }}"
+        ha_watchdog_placement: "{{ kvm_ha_placement | default('balanced') }}"
+        ha_watchdog_reserved_memory: "{{ kvm_ha_reserved_memory | default(512) }}"
+        ha_watchdog_maintenance: "{{ kvm_ha_maintenance | default(omit) }}"

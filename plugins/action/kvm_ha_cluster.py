@@ -1,0 +1,34 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Action plugin of kvm_ha_cluster. It adds the addresses from the inventory, and compares the clocks."""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+
+from .kvm_migrate import destination_options
+
+
+class ActionModule(ActionBase):
+    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
+        """Run the module. It reads the clock of the host at some moment between its start and its end."""
+        super().run(tmp, task_vars)
+        arguments, name = dict(self._task.args), task_vars["inventory_hostname"]
+        inspects = arguments.get("phase") == "inspect"
+        if inspects:
+            variables = task_vars["hostvars"][name]
+            peer = destination_options(name, variables, arguments)
+            uri = peer.pop("destination")
+            peer["peer_uri"] = uri if "://" in uri else f"qemu+ssh://root@{uri}/system"
+            arguments = {"host_address": variables.get("ansible_host", name), **peer, **arguments}
+        start = time.time()
+        result: dict[str, Any] = self._execute_module(
+            "kvmops.datacenter.kvm_ha_cluster", arguments, task_vars=task_vars
+        )
+        if inspects and "host" in result:
+            result["host"]["clock_offset"] = [round(result["host"]["time"] - own, 3) for own in (time.time(), start)]
+        return result

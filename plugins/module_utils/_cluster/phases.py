@@ -1,0 +1,129 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The phases of kvm_ha_cluster. All hosts complete one phase before the next one begins."""
+
+from __future__ import annotations
+
+import base64
+import os
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from .._core.errors import KvmError, ValidationError, WaitTimeoutError
+from .._core.hypervisor import Hypervisor
+from .._core.plan import Change, Outcome, Plan
+from .._core.wait import wait_for
+from .._core.xml import parse_xml
+from .._ha.cib import read_cib
+from .._system.machine import apply_plan, locked_system, require_system
+from .corosync import nodes_of
+from .fencing import fencing_problems, probe_devices, validate_device
+from .layout import Layout, compute_layout, refuse
+from .node import needs_key, plan_configuration, plan_leave, plan_start
+from .report import Report, read_key, read_nodes, read_report
+from .resources import EMPTY_CIB, plan_resources
+
+Params = Mapping[str, Any]
+_KEY_BYTES = 256
+
+
+def run_phase(host: Hypervisor, params: Params, dry_run: bool) -> Outcome:
+    """Run one phase on this host."""
+    _validate(params)
+    require_system(host)
+    name, phase, plan = params["name"], params["phase"], Plan(params["name"])
+    if phase == "inspect":
+        return Outcome(name, plan, _inspect(host, params, dry_run, plan.warnings))
+    report = next(report for report in params["hosts"] if report["name"] == name)
+    layout = compute_layout(params["hosts"])
+    if phase == "check":
+        return Outcome(name, plan, _check(host, params, layout, report))
+    if phase == "key":
+        key = read_key() if report["config"] else os.urandom(_KEY_BYTES)
+        return Outcome(name, plan, {"key": base64.b64encode(key).decode()})
+    with locked_system():
+        if phase == "configure":
+            warnings = _require_fencing(layout, dry_run) + _warnings(layout)
+            plan.warnings += warnings if report is layout.leader else []
+            plan.changes += _configure(host, params, layout, report)
+        elif name in layout.members:
+            plan.changes += plan_start(host, layout) if phase == "start" else _resources(host, params, layout, dry_run)
+        return apply_plan(host, plan, dry_run)
+
+
+def _validate(params: Params) -> None:
+    for option in ("timeout", "reserved_memory"):
+        if not 0 <= params[option] < 2**31:
+            raise ValidationError(f"{option} {params[option]} is out of range; set it to between 0 and {2**31 - 1}.")
+    for device in params["fence_devices"]:
+        validate_device(device)
+    name = params["name"]
+    if params["phase"] == "inspect" and name not in params["cluster"]:
+        raise ValidationError(f"{name} is not in 'cluster'; add it to the group that kvm_cluster names.")
+    if params["phase"] != "inspect" and name not in [r.get("name") for r in params["hosts"] if "settings" in r]:
+        raise ValidationError(f"'hosts' has no report of {name}; set it to the results of the phase 'inspect'.")
+    if params["phase"] == "configure" and not params["resource_agent"]:
+        raise ValidationError("'resource_agent' is missing; use the role ha_watchdog, which contains it.")
+
+
+def _inspect(host: Hypervisor, params: Params, dry_run: bool, warnings: list[str]) -> dict[str, Any]:
+    report = read_report(host, params)
+    if dry_run and not report["config"]:
+        warnings += [f"{text} Check mode continues, because an earlier play may do so." for text in report["problems"]]
+        report["problems"] = []
+    return report
+
+
+def _check(host: Hypervisor, params: Params, layout: Layout, report: Report) -> dict[str, Any]:
+    return {
+        **report,
+        "fence_tests": list(probe_devices(host, layout, report["name"], params["fence_devices"])),
+        "leader": layout.leader["name"],
+        "needs_key": any(needs_key(layout, member) for member in layout.members.values()),
+    }
+
+
+def _require_fencing(layout: Layout, dry_run: bool) -> list[str]:
+    """Raise ValidationError if a host cannot be fenced. Return warnings."""
+    if dry_run and any(report["missing_packages"] for report in layout.members.values()):
+        return ["Check mode cannot test the fence devices before the packages are installed."]
+    devices, hosts = fencing_problems(layout)
+    refuse(devices + hosts if hosts and not layout.settings["without_fencing"] else [])
+    return devices + hosts
+
+
+def _warnings(layout: Layout) -> list[str]:
+    missing = sorted(set(nodes_of(layout.config)) - set(layout.nodes.values()))
+    warnings = [f"{node} is not part of this run. It stays a member, and was not checked." for node in missing]
+    totem = layout.config.find("totem").values
+    if totem.get("crypto_cipher", "none") == "none" and totem.get("secauth") != "on":
+        warnings.append("Corosync does not encrypt its messages; set a cipher with 'pcs cluster config update crypto'.")
+    return warnings
+
+
+def _configure(host: Hypervisor, params: Params, layout: Layout, report: Report) -> Iterable[Change]:
+    if report["name"] not in layout.members:
+        return plan_leave(host, report)
+    return plan_configuration(host, layout, report, base64.b64decode(params["key"] or ""), params["resource_agent"])
+
+
+def _resources(host: Hypervisor, params: Params, layout: Layout, dry_run: bool) -> Iterable[Change]:
+    if not dry_run:
+        _wait_until_online(host, layout, params["timeout"])
+    cib = parse_xml(EMPTY_CIB) if dry_run and not layout.leader["nodes"] else read_cib(host)
+    return plan_resources(cib.find("configuration"), layout, params["fence_devices"])
+
+
+def _wait_until_online(host: Hypervisor, layout: Layout, timeout: int) -> None:
+    def offline() -> list[str]:
+        status = read_nodes(host)
+        return [name for name in layout.members if not status.get(layout.nodes[name], {}).get("online")]
+
+    try:
+        wait_for(lambda: not offline(), timeout, "", interval=0.5)
+    except WaitTimeoutError as error:
+        raise KvmError(
+            f"{', '.join(offline())} did not join a cluster with quorum within {timeout} s; allow the UDP ports 5405 "
+            "and 5406 between the hosts with the playbook onboard, and see 'journalctl -u corosync -u pacemaker'."
+        ) from error

@@ -1,0 +1,121 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a host reports to the other hosts: its state and its options. Reports contain no secrets."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import socket
+import time
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+from .._core.errors import KvmError, ValidationError
+from .._core.hypervisor import Hypervisor
+from .._core.local_addresses import local_addresses
+from .._core.units import MIB
+from .._ha.cib import read_status
+from .._ha.member import MEMBER_FILE
+from .._host_check.context import read_packages
+from .._system.distributions import host_family
+from .._system.files import read_text
+from .._system.machine import memory
+from .._system.names import normalized, resolve, routes, validate_names
+from .._system.settings import setting
+from .corosync import CONFIG, KEY, is_cluster, links_of, nodes_of, parse_config
+from .spec import cluster_options
+
+Report = Mapping[str, Any]
+CIB_DIRECTORY = "/var/lib/pacemaker/cib"
+
+
+def read_key() -> bytes:
+    return Path(KEY).read_bytes() if os.path.exists(KEY) else b""
+
+
+def read_nodes(host: Hypervisor) -> dict[str, dict[str, Any]]:
+    """Return the status of the nodes. It is empty unless Pacemaker runs on this host and has quorum."""
+    try:
+        status = read_status(host)
+    except KvmError:
+        return {}
+    resources = status.xpath("resources//resource[not(starts-with(@resource_agent, 'stonith:') or ancestor::clone)]")
+    return {
+        node.get("name"): {
+            "online": node.get("online") == "true" and node.get("pending") != "true",
+            "unclean": node.get("unclean") == "true",
+            "resources": [r.get("id") for r in resources if node.get("name") in r.xpath("node/@name")],
+        }
+        for node in status.xpath("self::*[summary/current_dc/@with_quorum='true']/nodes/node")
+    }
+
+
+def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the report of this host."""
+    name, config = params["name"], parse_config(read_text(CONFIG))
+    validate_names([name, params["cluster_name"]])
+    if "key" in config.find("totem").values or config.find("totem").values.get("keyfile", KEY) != KEY:
+        raise ValidationError(f"{name}: {CONFIG} sets 'key' or 'keyfile'; remove it, and store the key in {KEY}.")
+    is_member, leaves = is_cluster(config), name in params["remove"]
+    groups = [] if leaves else ["ha", *(["quorum_client"] if params["quorum_device"] else [])]
+    listed = [address for node in nodes_of(config).values() for address in links_of(node).values()]
+    report = {
+        "name": name,
+        "hostname": socket.gethostname(),
+        "time": time.time(),
+        "settings": {option: params[option] for option in cluster_options()},
+        "addresses": [normalized(address) for address in params["addresses"]],
+        "default_address": _default_address(params),
+        "resolved": {address: resolve(address) for address in listed},
+        "peer": {"uri": params["peer_uri"], "address": params["migration_address"] or ""},
+        "peers": json.loads(read_text(MEMBER_FILE) or "{}").get("peers", {}),
+        "memory": memory("MemTotal") // MIB - params["reserved_memory"],
+        "directory": _shared_directory(),
+        **package_facts(host, groups),
+        "config": config.text() if is_member else "",
+        "key_hash": hashlib.sha256(read_key()).hexdigest() if is_member and read_key() else "",
+        "is_running": is_member and not host.run_unchecked(["systemctl", "is-active", "corosync"])[0],
+        "nodes": read_nodes(host) if is_member else {},
+    }
+    return {**report, "problems": [] if leaves else list(_problems(report))}
+
+
+def package_facts(host: Hypervisor, groups: list[str]) -> dict[str, Any]:
+    """Return what the role needs to install groups of packages."""
+    family = host_family()
+    missing = set(family.packages(groups)) - read_packages(host, family)[0]
+    return {"package_manager": family.package_manager, "missing_packages": sorted(missing)}
+
+
+def _default_address(params: Mapping[str, Any]) -> str:
+    """Return the address that Ansible uses, or else that from which this host reaches the others."""
+    own = [address for address in resolve(params["host_address"] or params["name"]) if address in local_addresses()]
+    return own[0] if own else next((source for peer in params["cluster"] for source, _mtu in routes(peer)), "")
+
+
+def _shared_directory() -> str:
+    """Return the directory for the definitions of VMs, or "" if libvirt has no disk locks."""
+    manager = (setting(read_text("/etc/libvirt/qemu.conf"), "lock_manager") or "").strip("\"'")
+    locks = (setting(read_text("/etc/libvirt/qemu-lockd.conf"), "file_lockspace_dir") or "").strip("\"'")
+    return str(Path(locks).with_name("ha")) if manager == "lockd" and os.path.isdir(locks) else ""
+
+
+def _problems(report: Report) -> Iterator[str]:
+    addresses = report["addresses"]
+    for address in addresses:
+        if address not in local_addresses():
+            yield f"{address} is not an IP address of this host; correct kvm_ha_addresses, or run the playbook network."
+    if len(addresses) > 2 or len(set(addresses)) < len(addresses):
+        yield "The links are invalid; set kvm_ha_addresses to one address, or to two different ones."
+    if not (addresses or report["default_address"] or report["config"]):
+        yield "The address of this host is unknown; set kvm_ha_addresses."
+    if not report["directory"]:
+        yield "libvirt has no disk locks; set kvm_lock_pool to a shared pool, and run the playbook storage."
+    if report["memory"] <= 0:
+        yield "No memory is left for VMs; reduce kvm_ha_reserved_memory."
+    if not report["config"] and "<primitive " in read_text(f"{CIB_DIRECTORY}/cib.xml"):
+        yield f"Pacemaker has resources of an unknown cluster; restore {CONFIG}, or run 'pcs cluster destroy' there."

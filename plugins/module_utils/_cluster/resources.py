@@ -1,0 +1,174 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The parts of the CIB that belong to the cluster as a whole: properties, nodes, and fence devices."""
+
+from __future__ import annotations
+
+import copy
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from .._core.dataclass import dataclass
+from .._core.hypervisor import Hypervisor
+from .._core.libs import etree
+from .._core.plan import Change, PlanEntry
+from .._core.text import HIDDEN
+from .._ha.cib import child, edit_cib, set_values, values_of
+from .._system.commands import RunCommands
+from .corosync import nodes_of
+from .fencing import PREFIX, Device, parameters
+from .layout import Layout
+
+# The ID of properties that only apply until all hosts of a new cluster are online.
+SETUP_PROPERTIES = "kvmops-setup"
+EMPTY_CIB = "<cib><configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>"
+
+
+@dataclass(frozen=True)
+class ConfigurePacemaker(Change):
+    """Apply all differences with one change of the CIB."""
+
+    layout: Layout
+    devices: Sequence[Device]
+    entries: Sequence[PlanEntry]
+
+    @property
+    def summary(self) -> str:
+        return "configure Pacemaker"
+
+    def lines(self) -> Sequence[PlanEntry]:
+        return self.entries
+
+    def apply(self, host: Hypervisor) -> None:
+        edit_cib(host, lambda configuration: configure(configuration, self.layout, self.devices))
+
+
+def plan_resources(current: Any, layout: Layout, devices: Sequence[Device]) -> Iterator[Change]:
+    """Yield the changes of the element `configuration`."""
+    desired = copy.deepcopy(current)
+    configure(desired, layout, devices)
+    before, after = dict(_settings(current)), dict(_settings(desired))
+    public = {name for device in devices for name in device["options"]} | {"pcmk_host_list", "pcmk_delay_base"}
+    public -= {name for device in devices for name in device["secrets"] or ()}
+    entries = []
+    for name in {**before, **after}:
+        old, new = before.get(name), after.get(name)
+        if old != new:
+            verb = "delete" if new is None else "set"
+            entries.append(PlanEntry(f"{verb} {name}", name, _displayed(old, public), _displayed(new, public)))
+    if entries:
+        yield ConfigurePacemaker(layout, devices, entries)
+    for node in layout.removed_nodes:
+        if node in current.xpath("nodes/node/@uname"):
+            yield RunCommands(f"remove the node {node}", [["crm_node", "--force", "--remove", node]])
+
+
+def _displayed(value: Any, public: set[str]) -> Any:
+    if not isinstance(value, dict):
+        return value
+    return {name: text if name in public or name == "agent" else HIDDEN for name, text in value.items()}
+
+
+def _settings(configuration: Any) -> Iterator[tuple[str, Any]]:
+    """Yield the names and values of everything that `configure` changes."""
+    for name, value in values_of(configuration, "crm_config/cluster_property_set").items():
+        yield f"property {name}", value
+    for node in configuration.iterfind("nodes/node"):
+        yield f"memory for VMs on {node.get('uname')}", values_of(node, "utilization").get("hv_memory")
+    for item in configuration.iterfind("resources/primitive[@class='stonith']"):
+        yield f"fence device {item.get('id')}", {"agent": item.get("type"), **values_of(item, "instance_attributes")}
+    for item in configuration.iterfind("fencing-topology/fencing-level"):
+        yield f"fencing level {item.get('index')} of {item.get('target')}", item.get("devices")
+    for item in configuration.iterfind("constraints/rsc_location"):
+        yield f"constraint {item.get('id')}", item.get("node")
+
+
+def configure(configuration: Any, layout: Layout, devices: Sequence[Device]) -> None:
+    """Edit the element `configuration`. Hosts that are not part of this run keep their devices."""
+    for name, report in layout.members.items():
+        node = layout.nodes[name]
+        _set_devices(configuration, layout, node, [device for device in devices if device["host"] == name])
+        for element in configuration.xpath("nodes/node[@uname=$node]", node=node):
+            group = child(element, "utilization", f"nodes-{element.get('id')}-utilization")
+            set_values(group, {"hv_memory": report["memory"]})
+    for node in layout.removed_nodes:
+        _set_devices(configuration, layout, node, [])
+        _remove(configuration.xpath("constraints/*[@node=$node] | fencing-topology/*[@target=$node]", node=node))
+    _remove(configuration.xpath("fencing-topology[not(*)] | crm_config/*[@id=$id]", id=SETUP_PROPERTIES))
+    properties = child(configuration.find("crm_config"), "cluster_property_set", "cib-bootstrap-options")
+    set_values(properties, _properties(configuration, layout))
+
+
+def _properties(configuration: Any, layout: Layout) -> dict[str, object]:
+    settings = layout.settings
+    has_devices = bool(configuration.xpath("resources//primitive[@class='stonith']"))
+    return {
+        "stonith-enabled": has_devices or not settings["without_fencing"],
+        "stonith-timeout": f"{math.ceil(layout.timeouts.fencing)}s",
+        "placement-strategy": settings["placement"],
+        "migration-limit": 2,
+        **({} if settings["maintenance"] is None else {"maintenance-mode": settings["maintenance"]}),
+    }
+
+
+def _remove(elements: Sequence[Any]) -> None:
+    for element in elements:
+        element.getparent().remove(element)
+
+
+def _element(parent: Any, tag: str, identifier: str, attributes: Mapping[str, str]) -> Any:
+    """Create or update the child with an ID."""
+    found = parent.xpath("*[@id=$id]", id=identifier)
+    element = found[0] if found else etree.SubElement(parent, tag, id=identifier)
+    element.attrib.update(attributes)
+    return element
+
+
+def _set_devices(configuration: Any, layout: Layout, node: str, devices: Sequence[Device]) -> None:
+    prefix = PREFIX + node.replace(":", ".")
+    # If two hosts lose their connection, both have quorum. The delay lets the first one survive.
+    is_delayed = layout.config.find("quorum").values.get("two_node") == "1" and node == next(
+        iter(nodes_of(layout.config))
+    )
+    levels: dict[int, list[str]] = {}
+    for number, device in enumerate(devices, 1):
+        values = {"pcmk_host_list": node, "pcmk_host_check": "static-list", **parameters(device)}
+        if is_delayed and device["level"] not in levels:
+            values.setdefault("pcmk_delay_base", f"{math.ceil(layout.timeouts.fence_delay)}s")
+        levels.setdefault(device["level"], []).append(f"{prefix}-{number}")
+        _set_device(configuration, f"{prefix}-{number}", device["agent"], values)
+    for name in configuration.xpath("resources/primitive/@id"):
+        if name.rpartition("-")[0] == prefix and not any(name in names for names in levels.values()):
+            _remove(configuration.xpath("resources/*[@id=$id] | constraints/*[@rsc=$id]", id=name))
+    _set_levels(configuration, node, prefix, levels)
+
+
+def _set_device(configuration: Any, name: str, agent: str, values: Mapping[str, str]) -> None:
+    primitive = _element(configuration.find("resources"), "primitive", name, {"class": "stonith", "type": agent})
+    obsolete = dict.fromkeys(values_of(primitive, "instance_attributes"))
+    set_values(child(primitive, "instance_attributes", f"{name}-options"), {**obsolete, **values})
+    meta = {"failure-timeout": "60s", "resource-stickiness": 1}
+    set_values(child(primitive, "meta_attributes", f"{name}-meta"), meta)
+    operations = child(primitive, "operations", f"{name}-operations")
+    _element(operations, "op", f"{name}-monitor", {"name": "monitor", "interval": "60s", "timeout": "60s"})
+    location = {"rsc": name, "node": values["pcmk_host_list"], "score": "-INFINITY"}
+    _element(configuration.find("constraints"), "rsc_location", f"{name}-location", location)
+
+
+def _set_levels(configuration: Any, node: str, prefix: str, levels: Mapping[int, Sequence[str]]) -> None:
+    """Set the topology of a node. Levels that were created by other means are kept if it has no devices of ours."""
+    topology = configuration.find("fencing-topology")
+    topology = etree.SubElement(configuration, "fencing-topology") if topology is None else topology
+    desired = [
+        _element(
+            topology,
+            "fencing-level",
+            f"{prefix}-level-{level}",
+            {"target": node, "index": str(level), "devices": ",".join(names)},
+        )
+        for level, names in levels.items()
+    ]
+    current = topology.xpath("*[@target=$node]", node=node)
+    _remove([level for level in current if level not in desired and (desired or level.get("id").startswith(PREFIX))])
