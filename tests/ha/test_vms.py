@@ -30,6 +30,8 @@ HA = {"stop_timeout": 1}
 def _delete_vms(cluster: Cluster) -> Iterator[None]:
     yield
     cluster.delete(*NAMES)
+    for host in cluster.hosts:
+        cluster.shell(host, "rm -rf /var/lib/kvmops-datacenter/migrated")
     assert not info(cluster)["vms"].keys() & NAMES
 
 
