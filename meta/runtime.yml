@@ -13,6 +13,7 @@ action_groups:
     - kvm_host_info
     - kvm_host_network
     - kvm_host_trust
+    - kvm_host_watchdog
     - kvm_image_info
     - kvm_media_info
     - kvm_migrate

@@ -34,6 +34,7 @@ LAYERS = (
     "_template_publish",
     "_host",
     "_system",
+    "_watchdog",
     "_host_trust",
     "_host_setup",
     "_host_check",

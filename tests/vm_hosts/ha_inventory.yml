@@ -1,0 +1,18 @@
+---
+# A cluster of the lab hosts that are VMs. `lab up --vm 3` starts them. h1 is the storage server.
+kvm_hosts:
+  hosts:
+    v1: {kvm_ha_addresses: [10.78.0.21]}
+    v2: {kvm_ha_addresses: [10.78.0.22]}
+    v3: {kvm_ha_addresses: [10.78.0.23]}
+  vars:
+    lab_name: "{{ lookup('ansible.builtin.env', 'KVMOPS_LAB_NAME', default='kvmops') }}"
+    ansible_user: root
+    ansible_timeout: 60
+    ansible_python_interpreter: /usr/bin/python3
+    ansible_ssh_common_args: -F /run/{{ lab_name }}-lab/ssh_config
+    kvm_allow_emulation: true
+    kvm_pools:
+      - {name: nas, type: netfs, source: {host: h1, dir: /export, format: nfs}, target: /srv/nas, shared: true}
+    kvm_lock_pool: nas
+    kvm_ha: true
