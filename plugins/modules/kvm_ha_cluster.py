@@ -74,6 +74,12 @@ options:
       quorum_device:
         description: Time without messages after which the vote of the quorum device is lost.
         type: float
+      watchdog:
+        description: Time after which the watchdog resets a host that hangs.
+        type: float
+      msgwait:
+        description: Time after which a host counts as reset by sbd.
+        type: float
   quorum_device:
     description: Address of the quorum device. An empty text removes it. If not set, it is not changed.
     type: str
@@ -81,6 +87,19 @@ options:
     description: Accept hosts that cannot be fenced. If the cluster has no fence device at all, fencing is turned off.
     type: bool
     default: false
+  sbd:
+    description: Use sbd as the last level of fencing. It can only be changed while the cluster is stopped.
+    type: bool
+    default: false
+  sbd_disks:
+    description: Up to three shared disks for sbd. Empty disks are initialized. Disks with other data are rejected.
+    type: list
+    elements: str
+    default: []
+  watchdog:
+    description: Watchdog of the host, as in the option C(device) of M(kvmops.datacenter.kvm_host_watchdog).
+    type: str
+    default: auto
   placement:
     description: The property C(placement-strategy) of Pacemaker. V(default) ignores the memory of hosts.
     type: str

@@ -2,8 +2,11 @@
 # A cluster of the lab hosts that are VMs. `lab up --vm 3` starts them. h1 is the storage server.
 kvm_hosts:
   hosts:
-    v1: {kvm_ha_addresses: [10.78.0.21]}
-    v2: {kvm_ha_addresses: [10.78.0.22]}
+    v1:
+      kvm_ha_addresses: [10.78.0.21]
+      # This device cannot turn off the host, like a BMC without power.
+      kvm_ha_fence_devices: [{agent: fence_dummy, options: {type: fail, power_timeout: 1, disable_timeout: "false"}}]
+    v2: {kvm_ha_addresses: [10.78.0.22], kvm_ha_watchdog: softdog}
     v3: {kvm_ha_addresses: [10.78.0.23]}
   vars:
     lab_name: "{{ lookup('ansible.builtin.env', 'KVMOPS_LAB_NAME', default='kvmops') }}"
@@ -16,3 +19,6 @@ kvm_hosts:
       - {name: nas, type: netfs, source: {host: h1, dir: /export, format: nfs}, target: /srv/nas, shared: true}
     kvm_lock_pool: nas
     kvm_ha: true
+    kvm_ha_sbd: true
+    # Emulated hosts can stall for seconds.
+    kvm_ha_timeouts: {token: 15}

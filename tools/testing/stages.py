@@ -114,9 +114,13 @@ def lab(*arguments: str, names: Sequence[str] = LABS[:1]) -> Callable[[Runner], 
 
 
 def vm_hosts(runner: Runner) -> Counts:
-    """Start the lab with two new VM hosts, and run the tests that need their kernel."""
-    start = lab("down")(runner) + lab("up", "--vm", "2")(runner)
-    return start if start.failed else start + tests(VM_HOSTS, f"--lab-inventory={VM_HOSTS}/inventory.yml")(runner)
+    """Run the tests that need the kernel of VM hosts. Those of high availability get three new hosts."""
+    total = Counts()
+    for hosts, selection in (("3", "test_ha_"), ("2", "not test_ha_")):
+        start = lab("down")(runner) + lab("up", "--vm", hosts)(runner)
+        stage = tests(VM_HOSTS, f"--lab-inventory={VM_HOSTS}/inventory.yml", "-k", selection)
+        total += start if start.failed else start + stage(runner)
+    return total
 
 
 def molecule(runner: Runner) -> Counts:

@@ -120,9 +120,9 @@ def fencing_problems(layout: Layout) -> tuple[list[str], list[str]]:
         for r in results
         if r["error"]
     ]
-    unprotected = ", ".join(name for name in layout.members if name not in protected)
+    unprotected = ", ".join(name for name in layout.members if name not in protected and not layout.settings["sbd"])
     message = (
         f"Without working fencing, the VMs of {unprotected} cannot be restarted safely; set kvm_ha_fence_devices for "
-        "each host, or accept the risk with kvm_ha_without_fencing."
+        "each host or kvm_ha_sbd, or accept the risk with kvm_ha_without_fencing."
     )
     return devices, [message] if unprotected else []

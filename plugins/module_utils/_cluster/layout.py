@@ -62,7 +62,7 @@ def compute_layout(reports: Sequence[Report]) -> Layout:
         _set_node(config, nodes[name], report)
     removed = [nodes[name] for name in settings["remove"]]
     config.ensure("nodelist").children = [node for name, node in nodes_of(config).items() if name not in removed]
-    timeouts = compute_timeouts(settings["profile"], settings["timeouts"], len(nodes_of(config)))
+    timeouts = _timeouts(settings, config)
     config.ensure("totem").values.update(
         token=_milliseconds(timeouts.token), token_coefficient="0", consensus=_milliseconds(timeouts.consensus)
     )
@@ -70,6 +70,13 @@ def compute_layout(reports: Sequence[Report]) -> Layout:
     layout = Layout(settings, members, nodes, leader, config, timeouts)
     refuse([*_removal_problems(layout, reports), *_membership_problems(layout, reports)] or [*_shape_problems(config)])
     return layout
+
+
+def _timeouts(settings: Mapping[str, Any], config: Section) -> Timeouts:
+    sbd, device = settings["sbd"], settings["quorum_device"]
+    has_device = config.find("quorum").find("device").values if device is None else device
+    waits_for_vote = bool(sbd and has_device and not settings["sbd_disks"])
+    return compute_timeouts(settings["profile"], settings["timeouts"], len(nodes_of(config)), sbd, waits_for_vote)
 
 
 def _milliseconds(seconds: float) -> str:

@@ -23,6 +23,7 @@ from .layout import Layout, compute_layout, refuse
 from .node import needs_key, plan_configuration, plan_leave, plan_start
 from .report import Report, read_key, read_nodes, read_report
 from .resources import EMPTY_CIB, plan_resources
+from .sbd import check_watchdog, plan_host_watchdog, require_headers, require_slots
 
 Params = Mapping[str, Any]
 _KEY_BYTES = 256
@@ -46,8 +47,12 @@ def run_phase(host: Hypervisor, params: Params, dry_run: bool) -> Outcome:
         if phase == "configure":
             warnings = _require_fencing(layout, dry_run) + _warnings(layout)
             plan.warnings += warnings if report is layout.leader else []
-            plan.changes += _configure(host, params, layout, report)
+            watchdog = plan_host_watchdog(host, layout, report, with_disks=report is layout.leader)
+            plan.changes += [*_configure(host, params, layout, report), *watchdog.changes]
+            plan.warnings += watchdog.warnings
         elif name in layout.members:
+            if not dry_run:
+                require_headers(layout)
             plan.changes += plan_start(host, layout) if phase == "start" else _resources(host, params, layout, dry_run)
         return apply_plan(host, plan, dry_run)
 
@@ -76,6 +81,7 @@ def _inspect(host: Hypervisor, params: Params, dry_run: bool, warnings: list[str
 
 
 def _check(host: Hypervisor, params: Params, layout: Layout, report: Report) -> dict[str, Any]:
+    check_watchdog(host, layout, report, params["fence_devices"])
     return {
         **report,
         "fence_tests": list(probe_devices(host, layout, report["name"], params["fence_devices"])),
@@ -111,6 +117,7 @@ def _configure(host: Hypervisor, params: Params, layout: Layout, report: Report)
 def _resources(host: Hypervisor, params: Params, layout: Layout, dry_run: bool) -> Iterable[Change]:
     if not dry_run:
         _wait_until_online(host, layout, params["timeout"])
+        require_slots(host, layout)
     cib = parse_xml(EMPTY_CIB) if dry_run and not layout.leader["nodes"] else read_cib(host)
     return plan_resources(cib.find("configuration"), layout, params["fence_devices"])
 

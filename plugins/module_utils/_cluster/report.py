@@ -62,6 +62,7 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
         raise ValidationError(f"{name}: {CONFIG} sets 'key' or 'keyfile'; remove it, and store the key in {KEY}.")
     is_member, leaves = is_cluster(config), name in params["remove"]
     groups = [] if leaves else ["ha", *(["quorum_client"] if params["quorum_device"] else [])]
+    groups += ["sbd"] if params["sbd"] and not leaves else []
     listed = [address for node in nodes_of(config).values() for address in links_of(node).values()]
     report = {
         "name": name,
@@ -74,6 +75,7 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
         "peer": {"uri": params["peer_uri"], "address": params["migration_address"] or ""},
         "peers": json.loads(read_text(MEMBER_FILE) or "{}").get("peers", {}),
         "memory": memory("MemTotal") // MIB - params["reserved_memory"],
+        "watchdog": params["watchdog"],
         "directory": _shared_directory(),
         **package_facts(host, groups),
         "config": config.text() if is_member else "",

@@ -20,6 +20,7 @@ from .._system.commands import RunCommands
 from .corosync import nodes_of
 from .fencing import PREFIX, Device, parameters
 from .layout import Layout
+from .sbd import LEVEL, disk_devices, is_diskless, sbd_properties
 
 # The ID of properties that only apply until all hosts of a new cluster are online.
 SETUP_PROPERTIES = "kvmops-setup"
@@ -47,6 +48,7 @@ class ConfigurePacemaker(Change):
 
 def plan_resources(current: Any, layout: Layout, devices: Sequence[Device]) -> Iterator[Change]:
     """Yield the changes of the element `configuration`."""
+    devices = [*devices, *disk_devices(layout)]
     desired = copy.deepcopy(current)
     configure(desired, layout, devices)
     before, after = dict(_settings(current)), dict(_settings(desired))
@@ -109,6 +111,7 @@ def _properties(configuration: Any, layout: Layout) -> dict[str, object]:
         "stonith-timeout": f"{math.ceil(layout.timeouts.fencing)}s",
         "placement-strategy": settings["placement"],
         "migration-limit": 2,
+        **sbd_properties(configuration, layout),
         **({} if settings["maintenance"] is None else {"maintenance-mode": settings["maintenance"]}),
     }
 
@@ -142,6 +145,9 @@ def _set_devices(configuration: Any, layout: Layout, node: str, devices: Sequenc
     for name in configuration.xpath("resources/primitive/@id"):
         if name.rpartition("-")[0] == prefix and not any(name in names for names in levels.values()):
             _remove(configuration.xpath("resources/*[@id=$id] | constraints/*[@rsc=$id]", id=name))
+    if levels and is_diskless(layout):
+        # With a topology, Pacemaker only waits for the watchdog if that is one of the levels.
+        levels[LEVEL] = ["watchdog"]
     _set_levels(configuration, node, prefix, levels)
 
 

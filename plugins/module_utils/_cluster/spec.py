@@ -21,6 +21,8 @@ def cluster_options() -> dict[str, Any]:
         "timeouts": {"type": "dict", "default": {}, "options": {name: {"type": "float"} for name in NAMES}},
         "quorum_device": {"type": "str"},
         "without_fencing": {"type": "bool", "default": False},
+        "sbd": {"type": "bool", "default": False},
+        "sbd_disks": {"type": "list", "elements": "str", "default": []},
         "placement": {"type": "str", "choices": strategies, "default": "balanced"},
         "maintenance": {"type": "bool"},
     }
@@ -41,6 +43,7 @@ def module_options() -> dict[str, Any]:
         "name": {"type": "str", "required": True},
         **cluster_options(),
         "addresses": {"type": "list", "elements": "str", "default": []},
+        "watchdog": {"type": "str", "default": "auto"},
         "host_address": {"type": "str"},
         "peer_uri": {"type": "str"},
         "migration_address": {"type": "str"},

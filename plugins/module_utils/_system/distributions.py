@@ -43,6 +43,7 @@ _COMMON = {
     "cockpit": "cockpit cockpit-machines",
     "ksm": "ksmtuned",
     "tuned": "tuned",
+    "sbd": "sbd",
     "quorum_client": "corosync-qdevice",
     "quorum_server": "corosync-qnetd",
 }

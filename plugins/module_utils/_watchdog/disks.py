@@ -53,7 +53,7 @@ def plan_disks(host: Hypervisor, spec: WatchdogSpec) -> Iterator[Change]:
             raise ValidationError(f"sbd disk {disk} belongs to the cluster of {', '.join(slots)}; use another disk.")
         header = dict(re.findall(r"Timeout \((\w+)\) *: (\d+)", host.run(["sbd", "-d", disk, "dump"])))
         if (int(header["watchdog"]), int(header["msgwait"])) != (spec.timeout, spec.msgwait):
-            steps = STOP_CLUSTER.format(then=f"run '{' '.join(create)}' and this playbook")
+            steps = STOP_CLUSTER.format(then=f"Run '{' '.join(create)}' on one host, and the play again")
             raise ValidationError(
                 f"sbd disk {disk} has the timeouts watchdog {header['watchdog']} and msgwait {header['msgwait']}; set "
                 f"these timeouts, or {steps}"

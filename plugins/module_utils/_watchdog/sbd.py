@@ -14,9 +14,11 @@ from .._core.hypervisor import Hypervisor
 from .._system.settings import setting
 
 PROPERTY = "stonith-watchdog-timeout"
+# Pacemaker must have stopped on all hosts before quorum is lost. 'pcs cluster stop --all' would need pcsd.
 STOP_CLUSTER = (
-    f"run 'pcs property set maintenance-mode=true', 'crm_attribute --delete --name {PROPERTY}', and 'pcs cluster stop "
-    "--all' on one host, {then} again, and run 'pcs property set maintenance-mode=false'. The VMs continue to run."
+    "use these steps, during which the VMs continue to run. 1. On one host: 'crm_attribute -n maintenance-mode -v "
+    f"true' and 'crm_attribute -n {PROPERTY} -D'. 2. On all hosts: 'systemctl stop pacemaker'. 3. Only then, on all "
+    "hosts: 'systemctl stop corosync'. 4. {then}. 5. On one host: 'crm_attribute -n maintenance-mode -v false'."
 )
 _NODE_OPTION = re.compile(r"(?:^|\s)-n\s*(\S+)")
 
@@ -64,7 +66,7 @@ def check_running(current: Sbd | None, desired: Sbd | None) -> None:
     if current != desired:
         raise ValidationError(
             f"sbd cannot change from {current or 'off'} to {desired or 'off'} while the cluster runs; keep the "
-            f"current settings, or {STOP_CLUSTER.format(then='run this playbook')}"
+            f"current settings, or {STOP_CLUSTER.format(then='Run the play again')}"
         )
 
 
@@ -75,7 +77,7 @@ def check_stopped(cib: str, desired: Sbd | None) -> None:
     if seconds and (desired is None or desired.disks or 0 < seconds < 2 * desired.timeout):
         raise ValidationError(
             f"sbd cannot change to {desired or 'off'}, because the stopped cluster has {PROPERTY}={seconds}; start it "
-            f"with 'pcs cluster start --all', {STOP_CLUSTER.format(then='run this playbook')}"
+            f"with 'pcs cluster start' on all hosts, and {STOP_CLUSTER.format(then='Run the play again')}"
         )
 
 

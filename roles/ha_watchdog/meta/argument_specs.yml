@@ -44,6 +44,19 @@ argument_specs:
         description: Accept hosts that cannot be fenced.
         type: bool
         default: false
+      ha_watchdog_watchdog:
+        description: For each host, its watchdog. C(auto), C(none), C(ipmi), C(softdog), or a device.
+        type: str
+        default: auto
+      ha_watchdog_sbd:
+        description: Use sbd as the last level of fencing. Otherwise, systemd uses the watchdog.
+        type: bool
+        default: false
+      ha_watchdog_sbd_disks:
+        description: Up to three shared disks for sbd.
+        type: list
+        elements: str
+        default: []
       ha_watchdog_quorum_device:
         description: Inventory name of a machine outside the cluster that gets a vote. An empty text removes it. If not set, it is not changed.
         type: str

@@ -125,5 +125,5 @@ def test_the_cluster_relies_on_the_current_settings(desired: sbd.Sbd | None) -> 
     sbd.check_stopped(cib.replace("40s", "0"), desired)
     with pytest.raises(ValidationError, match="has stonith-watchdog-timeout=40; start it"):
         sbd.check_stopped(cib, desired)
-    with pytest.raises(ValidationError, match=r"while the cluster runs; .* 'pcs cluster stop --all'"):
+    with pytest.raises(ValidationError, match=r"while the cluster runs; .* 'systemctl stop pacemaker'"):
         sbd.check_running(SBD, desired)

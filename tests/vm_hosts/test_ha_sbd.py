@@ -1,0 +1,136 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A cluster that the role ha_watchdog sets up with sbd. The tests build on each other, and need new VM hosts."""
+
+from __future__ import annotations
+
+import base64
+import re
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from kvmlab import settings
+
+from tests.integration.playbooks.running import Run, run_playbook
+from tests.integration.support.fixtures import assert_success
+from tests.integration.support.lab import NAME, Lab
+from tests.integration.support.modules import Modules
+from tests.integration.support.saved_modules import save_bytecode, saved_archives
+from tests.integration.support.servers import PASSWORD, USER, iscsi_target, nfs_export
+from tests.vm_hosts.resets import boot_id, eventually, is_reset, not_reset, on, running_watchdogs
+
+HOSTS, SERVER, VM = ("v1", "v2", "v3"), "h1", "t-ha"
+INVENTORY = Path(__file__).with_name("ha_inventory.yml")
+IQN, PORTAL = "iqn.2026-01.org.example:t-sbd", "10.77.0.11:3260"
+DISK = f"/dev/disk/by-path/ip-{PORTAL}-iscsi-{IQN}-lun-1"
+QEMU = f"pgrep -f 'guest=[t]{VM[1:]},' || true"
+PROPERTY = "crm_attribute --query --quiet --name stonith-watchdog-timeout --default none"
+# The hosts have no BMC and no repository, so ipmitool is an empty package. The timer would keep an emulated CPU busy.
+PREPARE = f"""
+mkdir -p /tmp/ipmitool/DEBIAN /etc/systemd/system/kvmops-ha-cleanup.timer.d
+printf 'Package: ipmitool\\nVersion: 1\\nArchitecture: all\\nMaintainer: lab\\nDescription: empty\\n' \\
+    > /tmp/ipmitool/DEBIAN/control
+dpkg-deb --build /tmp/ipmitool
+dpkg --install /tmp/ipmitool.deb
+printf '[Timer]\\nOnActiveSec=\\nOnActiveSec=5\\nOnUnitInactiveSec=120\\n' \\
+    > /etc/systemd/system/kvmops-ha-cleanup.timer.d/lab.conf
+iscsiadm -m node -T {IQN} -p {PORTAL} -o new
+iscsiadm -m node -T {IQN} -o update -n node.startup -v automatic -n node.session.auth.authmethod -v CHAP \\
+    -n node.session.auth.username -v {USER} -n node.session.auth.password -v {PASSWORD}
+iscsiadm -m node -T {IQN} --login
+"""
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _storage(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    with nfs_export(lab, SERVER), iscsi_target(lab, SERVER, IQN, 8 * 1024**2), saved_archives(tmp_path_factory):
+        for host in HOSTS:
+            save_bytecode(lab, host)
+            on(host, PREPARE)
+        play("storage")
+        yield
+
+
+def play(playbook: str = "ha", code: int = 0, **variables: Any) -> Run:
+    run = run_playbook(f"kvmops.datacenter.{playbook}", variables, inventory=INVENTORY)
+    assert run.code == code, run.output
+    return run
+
+
+def set_cluster_link(host: str, state: str) -> None:
+    """Switch the link of Corosync. SSH and the storage use the other one."""
+    namespace = settings.Lab.from_environment({"KVMOPS_LAB_NAME": NAME}).namespace
+    subprocess.run(["ip", "-n", namespace, "link", "set", f"{host}-stor", state], check=True)
+
+
+def wait_until_online() -> None:
+    eventually(lambda: "Online: [ v1 v2 v3 ]" in on("v3", "crm_mon -1", check=False))
+
+
+def test_clocks_apart_are_refused() -> None:
+    on("v2", "date --set='+1 hour'")
+    run = play(code=2)
+    on("v2", "date --set='-1 hour'")
+    assert "v2: The clock differs from that of v1" in run.failures()[0]
+    assert run.changed == dict.fromkeys(HOSTS, 0)
+
+
+def test_setup_without_disks() -> None:
+    with not_reset(*HOSTS):
+        play()
+        assert play().changed == dict.fromkeys(HOSTS, 0)
+    assert [running_watchdogs(host) for host in HOSTS[:2]] == [["i6300ESB timer 40"], ["Software Watchdog 40"]]
+    assert on("v1", PROPERTY) == "80s"
+
+
+def test_a_vm_runs_in_the_cluster() -> None:
+    guest = base64.b64encode(Path("/var/cache/kvmops-lab/guests/hello.img").read_bytes()).decode()
+    on("v1", f"echo {guest} | base64 -d > /srv/nas/{VM}.raw; truncate -s 1M /srv/nas/{VM}.raw")
+    disk = {"path": f"/srv/nas/{VM}.raw", "format": "raw", "error_policy": "stop"}
+    modules = Modules(str(INVENTORY))
+    assert_success(modules("v1", "kvm_vm", name=VM, state="running", memory="16MiB", nics=[], disks=[disk]))
+    assert_success(modules("v1", "kvm_ha", vm=VM, state="running", monitor_interval=120, timeout=600))
+    assert on("v1", QEMU)
+
+
+def test_the_minority_resets_itself_before_its_vm_starts_elsewhere() -> None:
+    before = boot_id("v1")
+    with not_reset("v2", "v3"), is_reset("v1"):
+        set_cluster_link("v1", "down")
+        eventually(lambda: "v1 (1): UNCLEAN" in on("v3", "crm_mon -1R"))
+        # From now on, the cluster may start the VM.
+        eventually(lambda: "OFFLINE: [ v1 ]" in on("v3", "crm_mon -1"))
+        assert boot_id("v1", check=False) != before
+        set_cluster_link("v1", "up")
+        eventually(lambda: re.search(rf"vm-{VM}\s.*Started v[23]", on("v3", "crm_mon -1")))
+    wait_until_online()
+    assert [host for host in HOSTS if on(host, QEMU)] in (["v2"], ["v3"])
+
+
+def test_the_steps_of_the_error_add_a_disk_while_the_vm_runs() -> None:
+    processes = [on(host, QEMU) for host in HOSTS]
+    assert any(processes)
+    with not_reset(*HOSTS):
+        refused = play(code=2, kvm_ha_sbd_disks=[DISK])
+        assert refused.changed == dict.fromkeys(HOSTS, 0)
+        *on_one_host, stop_pacemaker, stop_corosync, resume = re.findall(r"'(.*?)'", refused.failures()[0])
+        on("v3", "; ".join(on_one_host))
+        for command in (stop_pacemaker, stop_corosync):
+            for host in HOSTS:
+                on(host, command)
+        play(kvm_ha_sbd_disks=[DISK])
+        on("v3", f"{resume}; crm_resource --wait")
+        assert play(kvm_ha_sbd_disks=[DISK]).changed == dict.fromkeys(HOSTS, 0)
+    assert [on(host, QEMU) for host in HOSTS] == processes
+    assert on("v1", PROPERTY) == "none"
+
+
+def test_a_request_on_the_disk_resets_a_host() -> None:
+    with not_reset("v2", "v3"), is_reset("v1"):
+        on("v3", "stonith_admin --reboot v1 --timeout 300")
+        assert "v1\treset" in on("v3", f"sbd -d {DISK} list")
+    wait_until_online()
