@@ -22,6 +22,7 @@ from .._core.hypervisor import Hypervisor
 from .._core.plan import Outcome, Plan, Resource, Spec, errors_of
 from .._core.xml import parse_xml
 from .._domain_xml.metadata import read_metadata
+from .._storage.state import refresh_active_pools
 from .checks import device_problems, move_problems, refuse, storage_problems
 from .cib import edit_cib
 from .definition import ClusterVm, resource_id, write_vms
@@ -97,6 +98,9 @@ class Coordinator(Generic[Spec]):
                 raise ValidationError(f"VM '{name}' of the cluster {place} on {node}; run the task on that host.")
             self._skipped.add(name)
             return plan
+        if vm:
+            # Another host may have created its volumes.
+            host.cached("pools for the cluster", lambda: refresh_active_pools(host))
         plan = self._inner.plan(host, spec)
         operation = self._describe(spec, plan)
         if plan.changes or operation.enabled:

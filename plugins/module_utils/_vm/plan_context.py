@@ -33,7 +33,6 @@ from .._storage.state import (
     VolumeState,
     active_volumes,
     assumed_volume,
-    find_volume,
     is_assumed,
     pool_free,
     pool_path,
@@ -149,7 +148,7 @@ class PlanContext:
 
     def volume_exists(self, pool: str, name: str) -> bool:
         """Return whether a volume exists."""
-        return find_volume(self._host, pool, name) is not None
+        return self.volume(pool, name) is not None
 
     def volume_at(self, path: str) -> VolumeState | None:
         """Return the volume at a path, or None if it belongs to no active pool."""
