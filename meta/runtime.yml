@@ -5,6 +5,7 @@ action_groups:
   kvm:
     - kvm_fleet
     - kvm_ha
+    - kvm_ha_drill
     - kvm_ha_host
     - kvm_ha_info
     - kvm_ha_cluster

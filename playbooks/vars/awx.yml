@@ -20,6 +20,14 @@ __awx_job_templates:
       kvm_maintenance_host: &host { question_name: Host, type: multiplechoice, choices: "{{ groups.kvm_hosts }}", required: true }
       kvm_maintenance_state: { question_name: State, type: multiplechoice, choices: [maintenance, active], default: maintenance }
       kvm_maintenance_strategy: { question_name: VMs that cannot be migrated, type: multiplechoice, choices: [fail, shut_down, leave] }
+  failover_drill:
+    description: Cause a real failure in the cluster, and report the recovery.
+    survey:
+      kvm_drill_failure: { question_name: What fails, type: multiplechoice, choices: [qemu, libvirtd, power, link], required: true }
+      kvm_drill_vm: { question_name: VM (for qemu), type: text }
+      kvm_drill_host: { question_name: Host (for the other failures), type: multiplechoice, choices: "{{ groups.kvm_hosts }}" }
+      kvm_drill_interfaces: { question_name: "Interfaces (for link, separated by commas)", type: text }
+      kvm_drill_force: { question_name: Also outside the maintenance windows, type: multiplechoice, choices: ["false", "true"], default: "false" }
   migrate:
     description: Migrate VMs to other hosts.
     survey:

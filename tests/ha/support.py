@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
+import shlex
 import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -22,9 +24,11 @@ from kvmlab import settings
 from kvmlab.cgroups import Group
 from tests.integration.playbooks.running import Run, run_playbook
 from tests.integration.support.fixtures import TEMPLATE, TINY, assert_success
+from tests.integration.support.guests import run_in_guest
 from tests.integration.support.lab import NAME, SSH, Lab
 from tests.integration.support.modules import Modules
-from tests.onboarding.support import LAB_VARIABLES, run_lab
+from tests.integration.support.vms import Vm
+from tests.onboarding.support import LAB_VARIABLES, commands, run_lab
 
 T = TypeVar("T")
 
@@ -104,14 +108,22 @@ class Cluster:
         self._modules = Modules(str(self.inventory))
         self._boots = self.boots()
 
-    def set_up(self) -> None:
+    def set_up(self, storage_seconds: int = 5) -> None:
         """Create the pool, the template, and the cluster. A lab that was kept only gets the playbook ha again."""
         if not self.shell("h1", "find /etc -maxdepth 1 -name kvmops-ha.json"):
+            self._tune_storage(storage_seconds)
             self.play("storage")
             defaults = {"memory": "128MiB", "vcpus": 1}
             self.run("h1", "kvm_template", name=TEMPLATE, version="1", src=TINY, pool=POOL, defaults=defaults)
         self.play("ha")
         self.wait_until_healthy()
+
+    def _tune_storage(self, seconds: int) -> None:
+        """Run the documented command with another time after which GlusterFS gives up on a host."""
+        command = "\n".join(line for line in commands("ha-failures.md") if line.startswith("gluster "))
+        self.shell("h1", command.replace(" 2", f" {seconds}"))
+        for host in self.hosts:
+            self.shell(host, "systemctl restart lab-shared")
 
     def boots(self) -> dict[str, int | None]:
         """Return a value for each host that changes when it boots. It is None while the host is off."""
@@ -178,8 +190,34 @@ class Cluster:
 
     def wait_for_guest(self, name: str) -> str:
         """Wait until the guest agent of a VM answers, and return its host."""
-        ping = f"""virsh qemu-agent-command {name} '{{"execute": "guest-ping"}}'"""
-        return eventually(lambda: [host for host in self.running_on(name) if self.shell(host, ping, check=False)])[0]
+        ping = {"execute": "guest-ping"}
+        return eventually(lambda: [h for h in self.running_on(name) if '"return"' in self.ask_agent(h, name, ping)])[0]
+
+    def ask_agent(self, host: str, name: str, request: dict[str, Any]) -> str:
+        """Return the answer of a guest agent, or the error."""
+        command = ["virsh", "qemu-agent-command", "--timeout=30", name, json.dumps(request)]
+        return self.shell(host, f"{shlex.join(command)} 2>&1", check=False)
+
+    def in_guest(self, name: str, script: str) -> str:
+        """Run a script in a guest as soon as it has booted, and return its output."""
+        return run_in_guest(Vm(self.lab, self.modules, self.wait_for_guest(name), name), script)
+
+    def start_in_guest(self, name: str, script: str) -> None:
+        """Start a script that may end the guest before it answers."""
+        request = {"execute": "guest-exec", "arguments": {"path": "/bin/sh", "arg": ["-c", script]}}
+        self.ask_agent(self.wait_for_guest(name), name, request)
+
+    def drill(self, **options: Any) -> dict[str, Any]:
+        """Run both phases of kvm_ha_drill, and return the result of the observer."""
+        options = {"force": True, "timeout": 300, **options}
+        (observer,) = [h for h in self.hosts if self.run(h, "kvm_ha_drill", phase="prepare", **options)["observer"]]
+        return self.run(observer, "kvm_ha_drill", phase="run", **options)
+
+    def failures(self) -> list[str]:
+        """Return the failed actions of existing VMs, such as vm-web01_start_0."""
+        status = self.status()
+        prefixes = tuple(f"{name}_" for name in status.xpath("resources/resource[starts-with(@id, 'vm-')]/@id"))
+        return [str(key) for key in status.xpath("failures/failure/@op_key") if key.startswith(prefixes)]
 
     def status(self, host: str = "h1") -> Any:
         """Return the XML of crm_mon."""

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tests of fence devices. They ask for the power state, and never change it."""
+"""Calls of fence agents. Tests ask for the power state, and never change it."""
 
 from __future__ import annotations
 
@@ -64,15 +64,15 @@ def probe_devices(host: Hypervisor, layout: Layout, name: str, devices: Sequence
         node, result = layout.nodes[target], {"host": target, "tester": name}
         for number, device in enumerate((device for device in devices if device["host"] == target), 1):
             label = f"{number} ({device['agent']})"
-            error = _probe(host, device, node, layout.timeouts.fencing)
+            error = call_agent(host, device, node, layout.timeouts.fencing)
             fences = device["agent"] not in _HELPERS
             yield {**result, "device": label, "level": device["level"], "error": error, "fences": fences}
-        for label in _other_devices(host, node) if layout.members[name]["nodes"] else ():
+        for label in other_devices(host, node) if layout.members[name]["nodes"] else ():
             error = "its monitor failed" if host.run_unchecked(["stonith_admin", "--query", label])[0] else ""
             yield {**result, "device": label, "level": label, "error": error, "fences": True}
 
 
-def _other_devices(host: Hypervisor, node: str) -> list[str]:
+def other_devices(host: Hypervisor, node: str) -> list[str]:
     """Return the devices for a node that were created by other means."""
     listed = host.run_unchecked(["stonith_admin", "--list", node])[1].split()
     devices = read_cib(host).iterfind("configuration/resources//primitive[@class='stonith']")
@@ -80,8 +80,8 @@ def _other_devices(host: Hypervisor, node: str) -> list[str]:
     return [name for name in names if name in listed and not name.startswith(PREFIX)]
 
 
-def _probe(host: Hypervisor, device: Device, node: str, timeout: float) -> str:
-    """Return why a device does not work, or "". The agent reads its parameters from stdin, as with Pacemaker."""
+def call_agent(host: Hypervisor, device: Device, node: str, timeout: float, action: str = "") -> str:
+    """Return why an action or the test fails, or "". The agent reads its parameters from stdin, as with Pacemaker."""
     program = f"/usr/sbin/{device['agent']}"
     if not os.path.exists(program):
         return "the agent is not installed"
@@ -94,13 +94,13 @@ def _probe(host: Hypervisor, device: Device, node: str, timeout: float) -> str:
         values["port"] = node
     # Agents that block the access to storage report "off" until the cluster has started.
     has_status = metadata.xpath("actions[not(action/@automatic='1')]/action[@name='status']")
-    values["action"] = "status" if has_status else "monitor"
+    values["action"] = action or ("status" if has_status else "monitor")
     text = "".join(f"{name}={value}\n" for name, value in values.items())
     try:
         done = subprocess.run([program], input=text, capture_output=True, text=True, timeout=timeout, check=False)
     except subprocess.TimeoutExpired:
         return f"no answer within {timeout:g} s"
-    if has_status and done.returncode == _IS_OFF:
+    if values["action"] == "status" and done.returncode == _IS_OFF:
         return "it reports that the host is off, so it controls another machine"
     output = done.stderr or done.stdout
     for secret in filter(None, (device["secrets"] or {}).values()):

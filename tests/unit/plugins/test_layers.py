@@ -44,6 +44,7 @@ LAYERS = (
     "_disk_move",
     "_migration",
     "_snapshot",
+    "_drill",
     "_placement",
 )
 

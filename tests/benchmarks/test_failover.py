@@ -1,0 +1,83 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Time from the power loss of a host until its guests answer on other hosts. This resets the lab before and after.
+
+KVMOPS_FAILOVER_RUNS sets the number of runs for each profile.
+"""
+
+from __future__ import annotations
+
+import os
+import statistics
+from collections.abc import Iterator
+
+import pytest
+
+from tests.benchmarks.support import Table
+from tests.ha.support import Cluster, DirectLab, eventually
+from tests.integration.support.lab import Lab
+from tests.onboarding.support import run_lab
+
+RUNS = int(os.environ.get("KVMOPS_FAILOVER_RUNS", "20"))
+HOMES = {f"guest{number}": f"h{number % 3 + 1}" for number in range(6)}
+PHASES = {
+    "detected": "failure detected",
+    "fenced": "host fenced",
+    "started": "QEMU runs elsewhere",
+    "answered": "guest agent answers",
+    "returned": "host is back",
+}
+GOALS = {"fast": {"started": 6, "answered": 10}, "cautious": {"started": 12}}
+DRILL = {"phase": "run", "failure": "power", "force": True, "timeout": 180}
+
+
+@pytest.fixture(scope="module")
+def cluster(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    run_lab("reset")
+    created = Cluster(DirectLab(), tmp_path_factory.mktemp("failover"), kvm_ha_timeouts={})
+    created.set_up(storage_seconds=2)
+    for name, host in HOMES.items():
+        created.create(name, host, disks=[{"name": "root", "cache": "none", "error_policy": "stop"}])
+        created.in_guest(name, "sync")
+    yield created
+    run_lab("reset")
+    for host in lab.hosts:
+        lab.disconnect(host)
+
+
+def fail_over(cluster: Cluster, host: str) -> dict[str, float]:
+    """Return the seconds of each phase for the slower guest. Check the host that returns, and give it its VMs back."""
+    others = {name: found for name, found in cluster.processes().items() if HOMES[name] != host}
+    result = cluster.run(min(set(cluster.hosts) - {host}), "kvm_ha_drill", **DRILL, host=host)
+    print(result["report"])
+    assert result["problems"] == []
+    cluster.wait_until_healthy()
+    moved = {event["name"]: event["host"] for event in result["events"] if event["phase"] == "answered"}
+    assert set(moved) == set(HOMES) - set(others)
+    assert {name: cluster.processes()[name] for name in others} == others
+    assert cluster.status().xpath("failures/failure/@op_key") == []
+    eventually(lambda: not cluster.shell(host, "virsh list --all --name"))
+    for name, source in moved.items():
+        assert cluster.running_on(name) == [source]
+        cluster.run(source, "kvm_migrate", name=name, destination=host)
+    cluster.wait_until_healthy()
+    return {event["phase"]: event["seconds"] for event in result["events"]}
+
+
+@pytest.mark.parametrize("profile", GOALS)
+def test_failover(cluster: Cluster, table: Table, profile: str, capsys: pytest.CaptureFixture[str]) -> None:
+    cluster.play("ha", {"kvm_ha_profile": profile})
+    cluster.wait_until_healthy()
+    runs = []
+    for number in range(RUNS):
+        host = cluster.hosts[number % 3]
+        runs.append(fail_over(cluster, host))
+        times = ", ".join(f"{text} {runs[-1][phase]:.1f} s" for phase, text in PHASES.items())
+        with capsys.disabled():
+            print(f"\n{profile} {number + 1}/{RUNS}, {host}: {times}", end="", flush=True)
+    medians = {phase: statistics.median(run[phase] for run in runs) for phase in PHASES}
+    for phase, text in PHASES.items():
+        seconds = [run[phase] for run in runs]
+        table.add(f"failover, {profile}: {text}", medians[phase], f"{min(seconds)} to {max(seconds)} s in {RUNS} runs")
+    assert {phase: medians[phase] for phase, goal in GOALS[profile].items() if medians[phase] > goal} == {}
