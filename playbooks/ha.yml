@@ -7,7 +7,9 @@
   tasks:
     - name: Skip hosts without high availability, and hosts without libvirt in check mode
       ansible.builtin.meta: end_host
-      when: not kvm_ha | default(false) | bool or host_onboarding_result_bare | default(false)
+      when: >-
+        not kvm_ha | default(false) | bool or host_onboarding_result_bare | default(false)
+        or (__ha_retired_host is defined and __ha_retired_host not in groups[kvm_cluster | default('kvm_hosts')] | default([]))
       tags: [always]
 
     - name: Manage the cluster
@@ -15,7 +17,9 @@
         name: kvmops.datacenter.ha_watchdog
       vars:
         ha_watchdog_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
-        ha_watchdog_state: "{{ kvm_ha_state | default('present') }}"
+        ha_watchdog_state: >-
+          {{ ('lost' if kvm_retire_unreachable | default(false) | bool else 'absent') if inventory_hostname == __ha_retired_host | default('')
+             else kvm_ha_state | default('present') }}
         ha_watchdog_name: "{{ kvm_cluster | default('kvm_hosts') }}"
         ha_watchdog_profile: "{{ kvm_ha_profile | default('cautious') }}"
         ha_watchdog_timeouts: "{{ kvm_ha_timeouts | default({}) }}"

@@ -29,6 +29,9 @@
         host_onboarding_management_addresses: "{{ kvm_management_addresses | default([]) }}"
         host_onboarding_migration_address: >-
           {{ kvm_migration_address | default(kvm_cluster_networks | default([]) | kvmops.datacenter.network_address(inventory_hostname, 'migration')) }}
+        host_onboarding_ha_addresses: >-
+          {{ host_onboarding_hosts | reject('in', [inventory_hostname, host_onboarding_retire_host]) | map('extract', hostvars)
+             | map(attribute='kvm_ha_addresses', default=[]) | flatten if kvm_ha | default(false) | bool else omit }}
         host_onboarding_migration_ports: "{{ kvm_migration_ports | default('49152-49215') }}"
         host_onboarding_certificates: "{{ kvm_migration_certificates | default(true) }}"
         host_onboarding_certificate_days: "{{ kvm_certificate_days | default(365) }}"

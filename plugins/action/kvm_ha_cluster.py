@@ -25,6 +25,13 @@ class ActionModule(ActionBase):
             uri = peer.pop("destination")
             peer["peer_uri"] = uri if "://" in uri else f"qemu+ssh://root@{uri}/system"
             arguments = {"host_address": variables.get("ansible_host", name), **peer, **arguments}
+            device = arguments.get("quorum_device")
+            if (
+                isinstance(device, str)
+                and device in task_vars["hostvars"]
+                and device not in arguments.get("cluster", ())
+            ):
+                arguments["quorum_device"] = task_vars["hostvars"][device].get("ansible_host", device)
         start = time.time()
         result: dict[str, Any] = self._execute_module(
             "kvmops.datacenter.kvm_ha_cluster", arguments, task_vars=task_vars

@@ -14,7 +14,7 @@ author:
 description:
   - Run one phase of the setup of a high availability cluster. An existing cluster is adopted.
   - The role C(kvmops.datacenter.ha_watchdog) installs the packages and runs all phases.
-  - The options from O(cluster) to O(reserved_memory) are used with O(phase=inspect). Later phases find them in O(hosts).
+  - The options from O(cluster) to O(reserved_memory) are used with O(phase=inspect). Later phases read O(hosts).
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
@@ -24,12 +24,13 @@ options:
     description:
       - V(inspect) - return the report of the host.
       - V(check) - compare O(hosts), test the fence devices of another host, and return the report with the results.
+      - V(quorum_device) - run one step of O(exchange).
       - V(key) - return the key of Corosync, or a new one. Run this phase on the leader, with C(no_log).
       - V(configure) - write the files of the host, or remove it from the cluster.
       - V(start) - reload or start the services.
       - V(resources) - wait for all O(hosts), and configure Pacemaker. Run this phase on the leader.
     type: str
-    choices: [inspect, check, key, configure, start, resources]
+    choices: [inspect, check, quorum_device, key, configure, start, resources]
     required: true
   name:
     description: Inventory name of the host.
@@ -81,7 +82,7 @@ options:
         description: Time after which a host counts as reset by sbd.
         type: float
   quorum_device:
-    description: Address of the quorum device. An empty text removes it. If not set, it is not changed.
+    description: Inventory name or address of the quorum device. An empty text removes it. If not set, it is kept.
     type: str
   without_fencing:
     description: Accept hosts that cannot be fenced. If the cluster has no fence device at all, fencing is turned off.
@@ -156,6 +157,28 @@ options:
         description: Levels from 1 to 9 are tried in order, until all devices of one level succeed.
         type: int
         default: 1
+  exchange:
+    description: A step in which a host gets a certificate from the quorum device.
+    type: dict
+    default: {}
+    suboptions:
+      step:
+        description: V(request) and V(install) run on the host, and the other steps on the quorum device.
+        type: str
+        choices: [inspect, serve, request, sign, install]
+        default: inspect
+      cluster_name:
+        description: Name of the cluster in Corosync.
+        type: str
+        default: ""
+      address:
+        description: Address of the quorum device.
+        type: str
+        default: ""
+      file:
+        description: The C(file) that the previous step has returned.
+        type: str
+        default: ""
   key:
     description: Result of O(phase=key). Used with O(phase=configure), if a host lacks the key.
     type: str

@@ -81,6 +81,13 @@ options:
         type: list
         elements: str
         default: []
+      ha_addresses:
+        description:
+          - IP addresses of the links of Corosync. Its UDP ports 5405 to 5412 are allowed only for these, for
+            O(firewall.peers), and for the nodes in C(corosync.conf).
+          - If not set, only members of a high availability cluster of this collection have rules for these ports.
+        type: list
+        elements: str
       management_addresses:
         description: IP addresses or networks that can connect to the management ports.
         type: list

@@ -168,6 +168,7 @@ VARIABLES = {
         "extra_packages",
         "firewall",
         "guest_shutdown",
+        "ha_addresses",
         "hosts",
         "kernel",
         "management_addresses",

@@ -78,6 +78,11 @@ def cluster_name(config: Section) -> str:
     return config.find("totem").values.get("cluster_name", "")
 
 
+def quorum_address(config: Section) -> str:
+    """Return the address of the quorum device, or ""."""
+    return config.find("quorum").find("device").find("net").values.get("host", "")
+
+
 def is_cluster(config: Section) -> bool:
     """Return False for an empty file, and for the example that the package of Debian installs and starts."""
     return bool(config.children) and [n.values.get("ring0_addr") for n in nodes_of(config).values()] != ["127.0.0.1"]

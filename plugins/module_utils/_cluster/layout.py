@@ -12,7 +12,7 @@ from typing import Any
 from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._host_check.comparison import COMPARISONS
-from .corosync import KEY, Section, cluster_name, links_of, nodes_of, parse_config
+from .corosync import KEY, Section, cluster_name, links_of, nodes_of, parse_config, quorum_address
 from .report import Report
 from .timeouts import Timeouts, compute_timeouts
 
@@ -69,6 +69,7 @@ def compute_layout(reports: Sequence[Report]) -> Layout:
     _set_quorum(config, settings["quorum_device"], timeouts)
     layout = Layout(settings, members, nodes, leader, config, timeouts)
     refuse([*_removal_problems(layout, reports), *_membership_problems(layout, reports)] or [*_shape_problems(config)])
+    refuse(list(_quorum_device_problems(layout)))
     return layout
 
 
@@ -124,9 +125,8 @@ def _set_quorum(config: Section, address: str | None, timeouts: Timeouts) -> Non
         device, seconds = quorum.ensure("device"), timeouts.quorum_device
         if not device.values:
             device.values.update(model="net", votes="1")
-            device.ensure("net").values.update(algorithm="ffsplit", tls="required")
+            device.ensure("net").values.update(host=address, algorithm="ffsplit", tls="required")
         device.values.update(timeout=_milliseconds(seconds), sync_timeout=_milliseconds(3 * seconds))
-        device.ensure("net").values["host"] = address
     elif address is not None:
         quorum.children = [section for section in quorum.children if section.name != "device"]
     if count == 2 and not quorum.find("device").values and quorum.values.get("auto_tie_breaker") != "1":
@@ -204,6 +204,15 @@ def _membership_problems(layout: Layout, reports: Sequence[Report]) -> Iterator[
             f"The votes cannot be changed while these hosts are offline or have no quorum: {', '.join(offline)}; run "
             "'pcs cluster start' on them."
         )
+
+
+def _quorum_device_problems(layout: Layout) -> Iterator[str]:
+    current, desired = quorum_address(layout.config), layout.settings["quorum_device"]
+    resolved = layout.leader["resolved"]
+    if desired and desired != current and not set(resolved.get(current, ())) & set(resolved.get(desired, ())):
+        yield f"The cluster uses the quorum device {current}; run the play with an empty kvm_ha_quorum_device first."
+    if current and not desired and not all(report["config"] for report in layout.members.values()):
+        yield f"A new host needs a certificate of the quorum device {current}; set kvm_ha_quorum_device."
 
 
 def _shape_problems(config: Section) -> Iterator[str]:

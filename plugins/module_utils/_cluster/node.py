@@ -22,8 +22,9 @@ from .._ha.cib import child, set_values
 from .._ha.member import MEMBER_FILE
 from .._system.commands import JOURNAL, RunCommands, activated, begin, plan_started, plan_stopped, read_units, systemctl
 from .._system.files import WriteFile, changed_file, deleted_files, managed_file, read_text
-from .corosync import CONFIG, KEY, nodes_of
+from .corosync import CONFIG, KEY, nodes_of, parse_config
 from .layout import Layout
+from .quorum_device import delete_certificate
 from .report import CIB_DIRECTORY, Report
 from .resources import SETUP_PROPERTIES
 
@@ -85,6 +86,8 @@ def plan_configuration(host: Hypervisor, layout: Layout, report: Report, key: by
     text = layout.config.text()
     if report["config"] != text:
         yield from [begin("corosync")] if report["is_running"] else []
+        before, after = (c.find("quorum").find("device") for c in (parse_config(report["config"]), layout.config))
+        yield from [begin(_QDEVICE)] if before.values and after.values and before != after else []
         yield WriteFile(CONFIG, read_text(CONFIG), text)
 
 
@@ -126,6 +129,7 @@ def plan_leave(host: Hypervisor, report: Report) -> Iterator[Change]:
     """Yield the changes of a host that leaves the cluster. Packages and the shared directory are kept."""
     if report["config"]:
         yield from _plan_reset(host)
+    yield from delete_certificate()
     yield from plan_stopped(host, _TIMER)
     yield from activated("systemd", deleted_files(*_UNITS, _ORDER_FILE), _RELOAD_SYSTEMD)
     yield from deleted_files(MEMBER_FILE, AGENT, f"{JOURNAL}/corosync", *([KEY, CONFIG] if report["config"] else []))
@@ -135,6 +139,8 @@ def plan_start(host: Hypervisor, layout: Layout) -> Iterator[Change]:
     """Yield the changes that activate the files. The units are enabled, so that a fenced host joins again."""
     commands = [["corosync-cfgtool", "-R"]] if read_units(host, "corosync")[0].is_active else []
     yield from activated("corosync", [], RunCommands("reload Corosync", commands))
+    yield from activated(_QDEVICE, [], RunCommands(f"restart {_QDEVICE}", [["systemctl", "try-restart", _QDEVICE]]))
     if not layout.has_quorum_device:
         yield from plan_stopped(host, _QDEVICE)
+        yield from delete_certificate()
     yield from plan_started(host, "corosync", *([_QDEVICE] if layout.has_quorum_device else []), "pacemaker", _TIMER)

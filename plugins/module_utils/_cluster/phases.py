@@ -17,11 +17,12 @@ from .._core.wait import wait_for
 from .._core.xml import parse_xml
 from .._ha.cib import read_cib
 from .._system.machine import apply_plan, locked_system, require_system
-from .corosync import nodes_of
+from .corosync import cluster_name, nodes_of
 from .fencing import fencing_problems, probe_devices, validate_device
 from .layout import Layout, compute_layout, refuse
 from .node import needs_key, plan_configuration, plan_leave, plan_start
-from .report import Report, read_key, read_nodes, read_report
+from .quorum_device import PORT, plan_step, result_of_step
+from .report import Report, package_facts, read_key, read_nodes, read_report
 from .resources import EMPTY_CIB, plan_resources
 from .sbd import check_watchdog, plan_host_watchdog, require_headers, require_slots
 
@@ -36,6 +37,8 @@ def run_phase(host: Hypervisor, params: Params, dry_run: bool) -> Outcome:
     name, phase, plan = params["name"], params["phase"], Plan(params["name"])
     if phase == "inspect":
         return Outcome(name, plan, _inspect(host, params, dry_run, plan.warnings))
+    if phase == "quorum_device":
+        return _exchange(host, plan, params["exchange"], dry_run)
     report = next(report for report in params["hosts"] if report["name"] == name)
     layout = compute_layout(params["hosts"])
     if phase == "check":
@@ -63,10 +66,10 @@ def _validate(params: Params) -> None:
             raise ValidationError(f"{option} {params[option]} is out of range; set it to between 0 and {2**31 - 1}.")
     for device in params["fence_devices"]:
         validate_device(device)
-    name = params["name"]
+    name, reported = params["name"], [report.get("name") for report in params["hosts"] if "settings" in report]
     if params["phase"] == "inspect" and name not in params["cluster"]:
         raise ValidationError(f"{name} is not in 'cluster'; add it to the group that kvm_cluster names.")
-    if params["phase"] != "inspect" and name not in [r.get("name") for r in params["hosts"] if "settings" in r]:
+    if params["phase"] not in ("inspect", "quorum_device") and name not in reported:
         raise ValidationError(f"'hosts' has no report of {name}; set it to the results of the phase 'inspect'.")
     if params["phase"] == "configure" and not params["resource_agent"]:
         raise ValidationError("'resource_agent' is missing; use the role ha_watchdog, which contains it.")
@@ -75,15 +78,33 @@ def _validate(params: Params) -> None:
 def _inspect(host: Hypervisor, params: Params, dry_run: bool, warnings: list[str]) -> dict[str, Any]:
     report = read_report(host, params)
     if dry_run and not report["config"]:
-        warnings += [f"{text} Check mode continues, because an earlier play may do so." for text in report["problems"]]
+        warnings += [
+            f"{text} Check mode continues, because an earlier play may correct this." for text in report["problems"]
+        ]
         report["problems"] = []
+    for name in params["remove"] if dry_run else ():
+        if report["nodes"].get(name, {}).pop("resources", None):
+            warnings.append(f"{name} must be evacuated first. Check mode continues, because an earlier play may do so.")
     return report
+
+
+def _exchange(host: Hypervisor, plan: Plan, data: Params, dry_run: bool) -> Outcome:
+    if data["step"] == "inspect":
+        return Outcome(plan.object_name, plan, package_facts(host, ["quorum_server"]))
+    with locked_system():
+        plan.changes += plan_step(host, data, dry_run)
+        outcome = apply_plan(host, plan, dry_run)
+        outcome.facts["file"] = result_of_step(data)
+    return outcome
 
 
 def _check(host: Hypervisor, params: Params, layout: Layout, report: Report) -> dict[str, Any]:
     check_watchdog(host, layout, report, params["fence_devices"])
+    uses_device = bool(layout.settings["quorum_device"]) and report["name"] in layout.members
     return {
         **report,
+        "cluster_name": cluster_name(layout.config),
+        "needs_certificate": uses_device and not report["has_certificate"],
         "fence_tests": list(probe_devices(host, layout, report["name"], params["fence_devices"])),
         "leader": layout.leader["name"],
         "needs_key": any(needs_key(layout, member) for member in layout.members.values()),
@@ -102,6 +123,11 @@ def _require_fencing(layout: Layout, dry_run: bool) -> list[str]:
 def _warnings(layout: Layout) -> list[str]:
     missing = sorted(set(nodes_of(layout.config)) - set(layout.nodes.values()))
     warnings = [f"{node} is not part of this run. It stays a member, and was not checked." for node in missing]
+    warnings += [
+        f"{name} has no connection to the quorum device; start corosync-qnetd there, and allow TCP port {PORT}."
+        for name, report in layout.members.items()
+        if layout.has_quorum_device and report["lacks_vote"]
+    ]
     totem = layout.config.find("totem").values
     if totem.get("crypto_cipher", "none") == "none" and totem.get("secauth") != "on":
         warnings.append("Corosync does not encrypt its messages; set a cipher with 'pcs cluster config update crypto'.")

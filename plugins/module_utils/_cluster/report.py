@@ -26,7 +26,8 @@ from .._system.files import read_text
 from .._system.machine import memory
 from .._system.names import normalized, resolve, routes, validate_names
 from .._system.settings import setting
-from .corosync import CONFIG, KEY, is_cluster, links_of, nodes_of, parse_config
+from .corosync import CONFIG, KEY, is_cluster, links_of, nodes_of, parse_config, quorum_address
+from .quorum_device import has_certificate, is_connected
 from .spec import cluster_options
 
 Report = Mapping[str, Any]
@@ -64,6 +65,7 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
     groups = [] if leaves else ["ha", *(["quorum_client"] if params["quorum_device"] else [])]
     groups += ["sbd"] if params["sbd"] and not leaves else []
     listed = [address for node in nodes_of(config).values() for address in links_of(node).values()]
+    listed += filter(None, [quorum_address(config), params["quorum_device"]])
     report = {
         "name": name,
         "hostname": socket.gethostname(),
@@ -80,6 +82,8 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
         **package_facts(host, groups),
         "config": config.text() if is_member else "",
         "key_hash": hashlib.sha256(read_key()).hexdigest() if is_member and read_key() else "",
+        "has_certificate": is_member and has_certificate(host),
+        "lacks_vote": bool(quorum_address(config)) and not is_connected(host),
         "is_running": is_member and not host.run_unchecked(["systemctl", "is-active", "corosync"])[0],
         "nodes": read_nodes(host) if is_member else {},
     }
@@ -117,6 +121,9 @@ def _problems(report: Report) -> Iterator[str]:
         yield "The address of this host is unknown; set kvm_ha_addresses."
     if not report["directory"]:
         yield "libvirt has no disk locks; set kvm_lock_pool to a shared pool, and run the playbook storage."
+    device = report["settings"]["quorum_device"]
+    if device == report["name"] or local_addresses().intersection(report["resolved"].get(device, ())):
+        yield "A member cannot be the quorum device; set kvm_ha_quorum_device to a machine outside the cluster."
     if report["memory"] <= 0:
         yield "No memory is left for VMs; reduce kvm_ha_reserved_memory."
     if not report["config"] and "<primitive " in read_text(f"{CIB_DIRECTORY}/cib.xml"):

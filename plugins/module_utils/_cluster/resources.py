@@ -7,10 +7,12 @@ from __future__ import annotations
 
 import copy
 import math
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from .._core.dataclass import dataclass
+from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.libs import etree
 from .._core.plan import Change, PlanEntry
@@ -51,6 +53,9 @@ def plan_resources(current: Any, layout: Layout, devices: Sequence[Device]) -> I
     devices = [*devices, *disk_devices(layout)]
     desired = copy.deepcopy(current)
     configure(desired, layout, devices)
+    problems = sorted(set(_overloads(desired, layout)) - set(_overloads(current, layout)))
+    if problems:
+        raise ValidationError(" ".join(problems))
     before, after = dict(_settings(current)), dict(_settings(desired))
     public = {name for device in devices for name in device["options"]} | {"pcmk_host_list", "pcmk_delay_base"}
     public -= {name for device in devices for name in device["secrets"] or ()}
@@ -65,6 +70,23 @@ def plan_resources(current: Any, layout: Layout, devices: Sequence[Device]) -> I
     for node in layout.removed_nodes:
         if node in current.xpath("nodes/node/@uname"):
             yield RunCommands(f"remove the node {node}", [["crm_node", "--force", "--remove", node]])
+
+
+def _overloads(configuration: Any, layout: Layout) -> Iterator[str]:
+    """Yield a message for each capacity of a node that its resources exceed. Pacemaker would move or stop them."""
+    if values_of(configuration, "crm_config/cluster_property_set").get("placement-strategy", "default") == "default":
+        return
+    needs = {item.get("id"): values_of(item, "utilization") for item in configuration.iter("primitive")}
+    for node in configuration.iterfind("nodes/node"):
+        used: Counter[str] = Counter()
+        for resource in layout.leader["nodes"].get(node.get("uname"), {}).get("resources", ()):
+            used.update({name: int(value) for name, value in needs.get(resource, {}).items()})
+        for name, amount in used.items():
+            if amount > int(values_of(node, "utilization").get(name, 0)):
+                yield (
+                    f"{node.get('uname')}: Pacemaker would stop resources, because they use more '{name}' than the "
+                    "node has; set kvm_ha_placement to default, or for hv_memory, reduce kvm_ha_reserved_memory."
+                )
 
 
 def _displayed(value: Any, public: set[str]) -> Any:

@@ -37,7 +37,11 @@ def module_options() -> dict[str, Any]:
         "secrets": {"type": "dict", "no_log": True},
         "level": {"type": "int", "default": 1},
     }
-    phases = ["inspect", "check", "key", "configure", "start", "resources"]
+    exchange = {
+        "step": {"type": "str", "choices": ["inspect", "serve", "request", "sign", "install"], "default": "inspect"},
+        **{name: {"type": "str", "default": ""} for name in ("cluster_name", "address", "file")},
+    }
+    phases = ["inspect", "check", "quorum_device", "key", "configure", "start", "resources"]
     return {
         "phase": {"type": "str", "choices": phases, "required": True},
         "name": {"type": "str", "required": True},
@@ -50,6 +54,7 @@ def module_options() -> dict[str, Any]:
         "reserved_memory": {"type": "int", "default": 512},
         "hosts": {"type": "list", "elements": "dict", "default": []},
         "fence_devices": {"type": "list", "elements": "dict", "default": [], "options": device},
+        "exchange": {"type": "dict", "default": {}, "options": exchange},
         "key": {"type": "str", "no_log": True},
         "resource_agent": {"type": "str"},
         "timeout": {"type": "int", "default": 180},

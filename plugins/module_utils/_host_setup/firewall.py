@@ -16,14 +16,18 @@ from typing import Any
 
 from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor
+from .._core.local_addresses import local_addresses
 from .._core.plan import Change
+from .._ha.member import MEMBER_FILE
 from .._system.commands import RunCommands, activated, read_units
 from .._system.files import deleted_files, managed_file, read_text
-from .._system.names import port_range
+from .._system.names import port_range, resolve
 
-# Allowed source addresses by TCP port or range of ports.
+# Allowed source addresses by port or range of ports. All but those of Corosync are TCP ports.
 Rules = Mapping[str, Sequence[str]]
 
+# One port for each possible link.
+_COROSYNC_PORTS = "5405-5412"
 _UFW_CONFIG = "/etc/ufw/ufw.conf"
 _UFW_COMMENT = "comment 'kvmops.datacenter'"
 # Rich rules have no comments, so these priorities identify those of the collection.
@@ -58,7 +62,26 @@ def desired_rules(options: Mapping[str, Any], management_ports: Iterable[int]) -
     return {
         **{str(port): managers for port in management_ports},
         **dict.fromkeys(migration, networks(options["peers"])),
+        **_corosync_rules(options),
     }
+
+
+def _corosync_rules(options: Mapping[str, Any]) -> Rules:
+    """Current members are always allowed, whatever the inventory says. They would be fenced otherwise."""
+    if options.get("ha_addresses") is None and not read_text(MEMBER_FILE):
+        return {}
+    names = re.findall(r"^\s*ring\d_addr\s*:\s*(\S+)", read_text("/etc/corosync/corosync.conf"), re.MULTILINE)
+    members = [address for name in names for address in resolve(name) if address not in local_addresses()]
+    return {_COROSYNC_PORTS: networks([*options["peers"], *(options.get("ha_addresses") or ()), *members])}
+
+
+def _protocol(ports: str) -> str:
+    return "udp" if ports == _COROSYNC_PORTS else "tcp"
+
+
+def _described(rules: Rules) -> str:
+    udp = f" and UDP ports {_COROSYNC_PORTS}" if _COROSYNC_PORTS in rules else ""
+    return f"TCP ports {', '.join(ports for ports in rules if ports != _COROSYNC_PORTS)}{udp}"
 
 
 def networks(addresses: Iterable[str]) -> list[str]:
@@ -113,11 +136,11 @@ def _plan_firewalld(host: Hypervisor, rules: Rules) -> Iterator[Change]:
     """Compare the rules of the default zone, both in the configuration and in the running firewall."""
     desired = [
         f'{_ACCEPT}family="ipv{6 if ":" in source else 4}" source address="{source}" '
-        f'port port="{ports}" protocol="tcp" accept'
+        f'port port="{ports}" protocol="{_protocol(ports)}" accept'
         for ports, sources in rules.items()
         for source in sources
     ]
-    desired += [f'{_REJECT}port port="{ports}" protocol="tcp" reject' for ports in rules]
+    desired += [f'{_REJECT}port port="{ports}" protocol="{_protocol(ports)}" reject' for ports in rules]
     for scope, command in (("permanent", ["firewall-cmd", "--permanent"]), ("runtime", ["firewall-cmd"])):
         current = _firewalld_rules(host, command)
         added = [f"--add-rich-rule={rule}" for rule in desired if rule not in current]
@@ -130,7 +153,7 @@ def _plan_firewalld(host: Hypervisor, rules: Rules) -> Iterator[Change]:
 def _plan_ufw(host: Hypervisor, rules: Rules) -> Iterator[Change]:
     """Compare the rules. By default, ufw denies all other connections."""
     desired = [
-        f"allow from {source} to any port {ports.replace('-', ':')} proto tcp {_UFW_COMMENT}"
+        f"allow from {source} to any port {ports.replace('-', ':')} proto {_protocol(ports)} {_UFW_COMMENT}"
         for ports, sources in rules.items()
         for source in sources
     ]
@@ -148,17 +171,18 @@ def nftables_lines(rules: Rules) -> Iterator[str]:
     yield from (_DELETE_TABLE, "table inet kvmops {", "  chain input {", "    type filter hook input priority -10;")
     yield from ("    iif lo accept", "    tcp flags & (syn | ack) != syn accept")
     for ports, sources in rules.items():
-        yield from (f"    tcp dport {ports} {'ip6' if ':' in s else 'ip'} saddr {s} accept" for s in sources)
-        yield f"    tcp dport {ports} reject with tcp reset"
+        match = f"    {_protocol(ports)} dport {ports}"
+        yield from (f"{match} {'ip6' if ':' in s else 'ip'} saddr {s} accept" for s in sources)
+        yield f"{match} {'drop' if ports == _COROSYNC_PORTS else 'reject with tcp reset'}"
     yield from ("  }", "}")
 
 
 def _plan_nftables(host: Hypervisor, rules: Rules, warnings: list[str]) -> list[Change]:
     chains = host.run_unchecked(["nft", "list", "chains"])[1]
     if re.search(r"hook input .*policy drop", chains):
-        warnings.append(f"Another nftables table drops incoming packets; it must accept TCP ports {', '.join(rules)}.")
+        warnings.append(f"Another nftables table drops incoming packets; it must accept {_described(rules)}.")
     files = [*managed_file(_NFT_FILE, list(nftables_lines(rules))), *managed_file(_UNIT_FILE, _UNIT_LINES)]
     commands = [["systemctl", action, _UNIT] for action in ("enable", "reload-or-restart")]
-    load = RunCommands(f"restrict TCP ports {', '.join(rules)} with nftables", commands)
+    load = RunCommands(f"restrict {_described(rules)} with nftables", commands)
     is_loaded = "table inet kvmops " in chains and read_units(host, _UNIT)[0].is_enabled
     return activated("firewall", files, load, always=not is_loaded)

@@ -37,6 +37,7 @@ def host_options() -> dict[str, Any]:
     firewall = {
         "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
         "peers": {"type": "list", "elements": "str", "default": []},
+        "ha_addresses": {"type": "list", "elements": "str"},
         "management_addresses": {"type": "list", "elements": "str", "default": []},
         "migration_ports": {"type": "str", "default": "49152-49215"},
     }

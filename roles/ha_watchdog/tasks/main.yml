@@ -23,6 +23,7 @@
     cluster_name: "{{ ha_watchdog_name }}"
     profile: "{{ ha_watchdog_profile }}"
     timeouts: "{{ ha_watchdog_timeouts }}"
+    quorum_device: "{{ ha_watchdog_quorum_device | default(omit) }}"
     without_fencing: "{{ ha_watchdog_without_fencing }}"
     watchdog: "{{ ha_watchdog_watchdog }}"
     sbd: "{{ ha_watchdog_sbd }}"
@@ -51,6 +52,10 @@
         hosts: "{{ __ha_watchdog_active_hosts | map('extract', hostvars, ['__ha_watchdog_inspected', 'host']) }}"
         fence_devices: "{{ __ha_watchdog_all_devices }}"
       register: __ha_watchdog_checked
+
+    - name: Connect to the quorum device
+      ansible.builtin.include_tasks: quorum_device.yml
+      when: __ha_watchdog_checked.host.needs_certificate
 
     - name: Read or generate the key
       kvmops.datacenter.kvm_ha_cluster:

@@ -79,6 +79,10 @@ argument_specs:
         description: Migration ports for the firewall. Change it if C(qemu.conf) has another range.
         type: str
         default: "49152-49215"
+      host_onboarding_ha_addresses:
+        description: Addresses of the other hosts for Corosync. If set, the firewall allows its ports for these and for the hosts of the cluster.
+        type: list
+        elements: str
       host_onboarding_certificates:
         description: Manage the TLS certificates and the TLS socket of libvirt. Set it to C(false) to use your own certificates.
         type: bool

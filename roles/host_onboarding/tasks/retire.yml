@@ -13,6 +13,17 @@
       register: __host_onboarding_before
       when: __host_onboarding_is_retired
 
+    - name: Find out whether the host is in a high availability cluster
+      ansible.builtin.stat:
+        path: /etc/kvmops-ha.json
+      register: __host_onboarding_member
+      when: __host_onboarding_is_retired and not ansible_check_mode
+
+    - name: Check that the host has left the high availability cluster
+      ansible.builtin.fail:
+        msg: "{{ inventory_hostname }} is still in a high availability cluster. Set kvm_ha to true, and run the playbook retire."
+      when: __host_onboarding_member.stat.exists | default(false)
+
     - name: Find the SSH key of the host
       ansible.builtin.stat:
         path: ~root/.ssh/id_kvm_migration
