@@ -170,7 +170,7 @@ def _removal_problems(layout: Layout, reports: Sequence[Report]) -> Iterator[str
     for name in layout.settings["remove"]:
         node = status.get(layout.nodes[name], {})
         if node.get("unclean"):
-            yield f"{name} has failed and is not fenced; turn it off, and run 'pcs stonith confirm {layout.nodes[name]}'."
+            yield f"{name} is lost, but not fenced; turn it off, and run 'pcs stonith confirm {layout.nodes[name]}'."
         elif node.get("resources"):
             yield f"{name} still runs {', '.join(node['resources'])}; run the playbook evacuate for it first."
         elif node.get("online") and name not in [report["name"] for report in reports]:

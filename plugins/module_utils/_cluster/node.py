@@ -19,7 +19,7 @@ from .._core.plan import Change
 from .._core.text import HIDDEN
 from .._core.xml import parse_xml, to_xml
 from .._ha.cib import child, set_values
-from .._ha.member import MEMBER_FILE
+from .._ha.member import AGENT, MEMBER_FILE
 from .._system.commands import JOURNAL, RunCommands, activated, begin, plan_started, plan_stopped, read_units, systemctl
 from .._system.files import WriteFile, changed_file, deleted_files, managed_file, read_text
 from .corosync import CONFIG, KEY, nodes_of, parse_config
@@ -28,7 +28,6 @@ from .quorum_device import delete_certificate
 from .report import CIB_DIRECTORY, Report
 from .resources import SETUP_PROPERTIES
 
-AGENT = "/usr/lib/ocf/resource.d/kvmops/VirtualDomain"
 _TIMER, _QDEVICE = "kvmops-ha-cleanup.timer", "corosync-qdevice"
 _ORDER_FILE = "/etc/systemd/system/pacemaker.service.d/kvmops.conf"
 _UNITS = {

@@ -110,7 +110,7 @@ def _shared_directory() -> str:
     return str(Path(locks).with_name("ha")) if manager == "lockd" and os.path.isdir(locks) else ""
 
 
-def _problems(report: Report) -> Iterator[str]:
+def _address_problems(report: Report) -> Iterator[str]:
     addresses = report["addresses"]
     for address in addresses:
         if address not in local_addresses():
@@ -119,6 +119,10 @@ def _problems(report: Report) -> Iterator[str]:
         yield "The links are invalid; set kvm_ha_addresses to one address, or to two different ones."
     if not (addresses or report["default_address"] or report["config"]):
         yield "The address of this host is unknown; set kvm_ha_addresses."
+
+
+def _problems(report: Report) -> Iterator[str]:
+    yield from _address_problems(report)
     if not report["directory"]:
         yield "libvirt has no disk locks; set kvm_lock_pool to a shared pool, and run the playbook storage."
     device = report["settings"]["quorum_device"]
