@@ -33,3 +33,4 @@
         ha_watchdog_placement: "{{ kvm_ha_placement | default('balanced') }}"
         ha_watchdog_reserved_memory: "{{ kvm_ha_reserved_memory | default(512) }}"
         ha_watchdog_maintenance: "{{ kvm_ha_maintenance | default(omit) }}"
+        ha_watchdog_uri: "{{ kvm_uri | default(omit) }}"

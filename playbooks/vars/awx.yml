@@ -28,6 +28,10 @@ __awx_job_templates:
       kvm_drill_host: { question_name: Host (for the other failures), type: multiplechoice, choices: "{{ groups.kvm_hosts }}" }
       kvm_drill_interfaces: { question_name: "Interfaces (for link, separated by commas)", type: text }
       kvm_drill_force: { question_name: Also outside the maintenance windows, type: multiplechoice, choices: ["false", "true"], default: "false" }
+  ha:
+    description: Manage the cluster for high availability.
+    survey:
+      kvm_ha_maintenance: { question_name: Maintenance mode of the cluster, type: multiplechoice, choices: ["false", "true"] }
   migrate:
     description: Migrate VMs to other hosts.
     survey:

@@ -150,6 +150,7 @@ VARIABLES = {
         "reserved_memory",
         "state",
         "timeouts",
+        "uri",
         "without_fencing",
         "watchdog",
         "sbd",

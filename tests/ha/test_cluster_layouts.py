@@ -44,7 +44,9 @@ def quorum(hosts: Cluster, host: str = "h1") -> str:
 
 
 def plans(run: Run) -> set[tuple[str, str]]:
-    return {(host, line["summary"]) for host, result in run.results("kvm_ha_cluster") for line in result.get("plan", ())}
+    return {
+        (host, line["summary"]) for host, result in run.results("kvm_ha_cluster") for line in result.get("plan", ())
+    }
 
 
 def test_a_new_cluster_needs_locks_all_hosts_and_fencing(hosts: Cluster) -> None:
@@ -126,9 +128,7 @@ def test_a_cluster_of_pcs_is_adopted(hosts: Cluster) -> None:
 
 
 def test_hosts_with_a_firewall_are_added_and_retired(hosts: Cluster, tmp_path: Path) -> None:
-    hosts.variables.update(
-        kvm_host_profile="minimal", kvm_allow_emulation=True, kvm_ca_directory=str(tmp_path)
-    )
+    hosts.variables.update(kvm_host_profile="minimal", kvm_allow_emulation=True, kvm_ca_directory=str(tmp_path))
     hosts.set_hosts(hosts.hosts)
     hosts.play("onboard")
     hosts.set_up()

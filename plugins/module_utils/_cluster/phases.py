@@ -61,9 +61,10 @@ def run_phase(host: Hypervisor, params: Params, dry_run: bool) -> Outcome:
 
 
 def _validate(params: Params) -> None:
-    for option in ("timeout", "reserved_memory"):
-        if not 0 <= params[option] < 2**31:
-            raise ValidationError(f"{option} {params[option]} is out of range; set it to between 0 and {2**31 - 1}.")
+    numbers = {**params["timeouts"], "timeout": params["timeout"], "reserved_memory": params["reserved_memory"]}
+    for option, value in numbers.items():
+        if value is not None and not 0 <= value < 2**31:
+            raise ValidationError(f"{option} {value} is out of range; use a positive number below {2**31}.")
     for device in params["fence_devices"]:
         validate_device(device)
     name, reported = params["name"], [report.get("name") for report in params["hosts"] if "settings" in report]

@@ -27,7 +27,7 @@ argument_specs:
         choices: [cautious, fast]
         default: cautious
       ha_watchdog_timeouts:
-        description: Timeouts in seconds that replace computed ones, as in the option C(timeouts) of C(kvm_ha_cluster).
+        description: Timeouts in seconds that replace computed ones, as in the option C(timeouts) of M(kvmops.datacenter.kvm_ha_cluster).
         type: dict
         default: {}
       ha_watchdog_addresses:
@@ -72,3 +72,6 @@ argument_specs:
       ha_watchdog_maintenance:
         description: Whether the cluster leaves all VMs as they are, even after a failure. If not set, this is not changed.
         type: bool
+      ha_watchdog_uri:
+        description: libvirt URI on each host. Only the default, C(qemu:///system), is accepted.
+        type: str

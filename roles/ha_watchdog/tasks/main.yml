@@ -32,6 +32,7 @@
     maintenance: "{{ ha_watchdog_maintenance | default(omit) }}"
     addresses: "{{ ha_watchdog_addresses }}"
     reserved_memory: "{{ ha_watchdog_reserved_memory }}"
+    uri: "{{ ha_watchdog_uri | default(omit) }}"
   register: __ha_watchdog_inspected
 
 - name: Install packages
@@ -51,6 +52,7 @@
         name: "{{ inventory_hostname }}"
         hosts: "{{ __ha_watchdog_active_hosts | map('extract', hostvars, ['__ha_watchdog_inspected', 'host']) }}"
         fence_devices: "{{ __ha_watchdog_all_devices }}"
+        uri: "{{ ha_watchdog_uri | default(omit) }}"
       register: __ha_watchdog_checked
 
     - name: Connect to the quorum device
@@ -62,6 +64,7 @@
         phase: key
         name: "{{ inventory_hostname }}"
         hosts: "{{ __ha_watchdog_reports }}"
+        uri: "{{ ha_watchdog_uri | default(omit) }}"
       register: __ha_watchdog_key
       no_log: true
       when: inventory_hostname == __ha_watchdog_leader and __ha_watchdog_checked.host.needs_key
@@ -73,12 +76,14 @@
         hosts: "{{ __ha_watchdog_reports }}"
         key: "{{ hostvars[__ha_watchdog_leader].__ha_watchdog_key.host.key | default(omit) }}"
         resource_agent: "{{ lookup('ansible.builtin.file', role_path ~ '/files/VirtualDomain', rstrip=false) }}"
+        uri: "{{ ha_watchdog_uri | default(omit) }}"
 
     - name: Start the cluster
       kvmops.datacenter.kvm_ha_cluster:
         phase: start
         name: "{{ inventory_hostname }}"
         hosts: "{{ __ha_watchdog_reports }}"
+        uri: "{{ ha_watchdog_uri | default(omit) }}"
 
     - name: Configure Pacemaker
       kvmops.datacenter.kvm_ha_cluster:
@@ -86,4 +91,5 @@
         name: "{{ inventory_hostname }}"
         hosts: "{{ __ha_watchdog_reports }}"
         fence_devices: "{{ __ha_watchdog_all_devices }}"
+        uri: "{{ ha_watchdog_uri | default(omit) }}"
       when: inventory_hostname == __ha_watchdog_leader

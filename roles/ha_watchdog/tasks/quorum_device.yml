@@ -5,6 +5,7 @@
     phase: quorum_device
     name: "{{ ha_watchdog_quorum_device }}"
     exchange: {step: inspect}
+    uri: "{{ ha_watchdog_uri | default(omit) }}"
   delegate_to: "{{ ha_watchdog_quorum_device }}"
   register: __ha_watchdog_server
 
@@ -29,6 +30,7 @@
       cluster_name: "{{ __ha_watchdog_checked.host.cluster_name }}"
       address: "{{ __ha_watchdog_checked.host.settings.quorum_device }}"
       file: "{{ __ha_watchdog_step.host.file | default('') }}"
+    uri: "{{ ha_watchdog_uri | default(omit) }}"
   delegate_to: "{{ ha_watchdog_quorum_device if item in ['serve', 'sign'] else inventory_hostname }}"
   loop: [serve, request, sign, install]
   loop_control:

@@ -1,6 +1,9 @@
 ---
 __ha_watchdog_errors: >-
-  {%- if ha_watchdog_hosts | select('in', ansible_play_hosts) is not subset(ansible_play_batch) -%}
+  {%- if ha_watchdog_hosts is string or inventory_hostname not in ha_watchdog_hosts -%}
+  {{ [inventory_hostname ~ ' is not in ha_watchdog_hosts, which must be a list of names. Add the host. The playbook ha takes the list from '
+      'the group that kvm_cluster names.'] }}
+  {%- elif ha_watchdog_hosts | select('in', ansible_play_hosts) is not subset(ansible_play_batch) -%}
   {{ ['The role ha_watchdog configures all hosts of a cluster together. Remove serial from the play.'] }}
   {%- else -%}
   {{ query('kvmops.datacenter.variable_errors') }}

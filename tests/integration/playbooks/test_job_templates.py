@@ -23,7 +23,7 @@ from tests.integration.support.lab import SSH, Lab
 from tests.integration.support.modules import Modules
 
 # These change the hosts permanently, so the tests of onboarding and networks run them.
-TESTED_ELSEWHERE = {"failover_drill", "network", "onboard", "retire", "site"}
+TESTED_ELSEWHERE = {"failover_drill", "ha", "network", "onboard", "retire", "site"}
 NAME = "t-job"
 # Other tests keep objects on the first host.
 FIRST, SECOND = "h2", "h3"

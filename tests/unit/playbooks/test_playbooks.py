@@ -31,7 +31,7 @@ def test_provision_uses_the_results_of_earlier_roles() -> None:
 def test_site_imports_the_other_playbooks() -> None:
     plays = yaml.safe_load((ROOT / "playbooks" / "site.yml").read_text())
     imported = [play["ansible.builtin.import_playbook"] for play in plays if "hosts" not in play]
-    assert imported == ["onboard.yml", "network.yml", "storage.yml", "templates.yml", "provision.yml"]
+    assert imported == ["onboard.yml", "network.yml", "storage.yml", "ha.yml", "templates.yml", "provision.yml"]
 
 
 def test_tags_of_site() -> None:
@@ -42,6 +42,7 @@ def test_tags_of_site() -> None:
         ["hosts"],
         ["networks"],
         ["pools"],
+        ["ha"],
         ["templates"],
         ["vms"],
     ]
@@ -53,8 +54,8 @@ def test_every_task_passes_the_uri(file: Path) -> None:
     # Tasks such as "kvm_pool: *pool" use the arguments of another task, and "kvm_pool: "{{ defaults }}"" is no task.
     module = r"kvmops\.datacenter\.kvm_\w+:(?! [*\"])"
     calls = re.findall(rf"^ +(?:{module}|ansible\.builtin\.import_role:)", text, re.MULTILINE)
-    # The tasks of a block share its variables.
-    calls += re.findall(r"ansible\.builtin\.include_role:\s+name: kvmops", text)[:1]
+    # The tasks of a block share its variables. The installation of packages does not use libvirt.
+    calls += re.findall(r"ansible\.builtin\.include_role:\s+name: kvmops(?!\S+\s+tasks_from: install)", text)[:1]
     prefix = "kvm" if file in PLAYBOOKS else file.parts[-3]
     assert text.count(f'uri: "{{{{ {prefix}_uri | default(omit) }}}}"\n') == len(calls)
 

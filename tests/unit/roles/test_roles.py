@@ -20,6 +20,7 @@ ROOT = Path(__file__).resolve().parents[3]
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir() if path.is_dir())
 PLAYBOOKS = {
     "cluster_networking": "network.yml",
+    "ha_watchdog": "ha.yml",
     "host_maintenance": "evacuate.yml",
     "host_onboarding": "onboard.yml",
     "storage": "storage.yml",

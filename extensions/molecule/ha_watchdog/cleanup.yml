@@ -1,0 +1,32 @@
+---
+- name: Clean up
+  hosts: kvm_hosts
+  gather_facts: false
+  tasks:
+    - name: Remove the cluster
+      ansible.builtin.include_role:
+        name: kvmops.datacenter.ha_watchdog
+      vars:
+        ha_watchdog_state: absent
+
+    - name: Check that the cluster has stopped
+      ansible.builtin.command: systemctl is-active corosync pacemaker
+      changed_when: false
+      register: units
+      failed_when: units.stdout_lines != ['inactive', 'inactive']
+
+    - name: Undefine the pool
+      kvmops.datacenter.kvm_pool:
+        name: mol-ha
+        state: absent
+
+    - name: Restore the settings of libvirt
+      ansible.builtin.shell:
+        cmd: mv /var/tmp/qemu.conf /var/tmp/qemu-lockd.conf /etc/libvirt/ && systemctl restart libvirtd
+        removes: /var/tmp/qemu.conf
+
+    - name: Delete the shared directory
+      ansible.builtin.file:
+        path: /srv/shared/mol-ha
+        state: absent
+      when: inventory_hostname == ansible_play_hosts[0]

@@ -1,0 +1,135 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The decisions of kvm_ha_cluster, from the reports of hosts."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+import pytest
+from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster import corosync, fencing, resources
+from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.layout import compute_layout
+from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.spec import cluster_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.timeouts import compute_timeouts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from lxml import etree
+
+ONLINE = {"online": True}
+DEVICE = {"host": "h1", "agent": "fence_ipmilan", "options": {"ip": "bmc"}, "secrets": {"password": "old"}, "level": 1}
+
+
+def reports(hosts: str, members: str = "", last: Any = (), status: Any = (), **settings: Any) -> list[dict[str, Any]]:
+    """Return reports. Each digit is a host. `last` changes the last report, and `status` the status of nodes."""
+    defaults = {name: option.get("default") for name, option in cluster_options().items()}
+    member = {
+        "config": compute_layout(reports(members)).config.text() if members else "",
+        "key_hash": "right",
+        "nodes": {**{f"h{number}": ONLINE for number in members}, **dict(status)},
+    }
+    found: list[dict[str, Any]] = [
+        {
+            **dict.fromkeys(("name", "hostname"), f"h{number}"),
+            "settings": {**defaults, "cluster": [f"h{other}" for other in hosts], **settings},
+            "addresses": [],
+            "default_address": f"10.0.0.{number}",
+            "resolved": {},
+            "clock_offset": [0, 1],
+            "directory": "/srv/ha",
+            "memory": 1024,
+            "problems": [],
+            **(member if number in members else {"config": "", "key_hash": "", "nodes": {}}),
+        }
+        for number in hosts
+    ]
+    found[-1].update(last)
+    return found
+
+
+@pytest.mark.parametrize(
+    ("hosts", "message"),
+    [
+        (reports("1"), "at least two hosts"),
+        (reports("45", cluster=["h1", "h4", "h5"]), "not part of this run: h1;"),
+        (reports("124", "123"), "not part of this run: h3;"),
+        (reports("1234", "12"), "Only one host can join or leave"),
+        (reports("1234", "123", status={"h2": {}}), "offline or have no quorum: h2;"),
+        (reports("12", "12", remove=["h2"]), "at least two hosts"),
+        (reports("12", "123", remove=["h3"]), "h3 is online, but not part of this run"),
+        (reports("12", "123", remove=["h3"], status={"h3": {"unclean": True}}), "pcs stonith confirm h3"),
+        (reports("12", last={"clock_offset": [60, 61]}), "h2: The clock differs from that of h1 by at least 59 s"),
+        (reports("12", last={"directory": "/other"}), "use the same kvm_lock_pool"),
+        (reports("12", last={"addresses": ["10.0.0.2", "10.1.0.2"]}), "different numbers of links"),
+        (reports("12", last={"addresses": ["10.0.0.1"]}), "h1 and h2 have the same address"),
+        (reports("12", "12", last={"addresses": ["10.1.0.2"]}), "h2: link 0 has the address 10.0.0.2"),
+        (reports("12", "12", last={"config": "totem {\ncluster_name: x\n}"}), "h2 is in the cluster 'x'"),
+        (reports("321", "123", last={"key_hash": "wrong"})[::-1], "h1: The key of Corosync differs from that of h2"),
+        ([reports("12")[0], reports("12", profile="fast")[1]], "h2: 'profile' differs"),
+    ],
+)
+def test_unsafe_clusters_are_refused(hosts: list[dict[str, Any]], message: str) -> None:
+    with pytest.raises(ValidationError, match=re.escape(message)):
+        compute_layout(hosts)
+
+
+@pytest.mark.parametrize(
+    ("hosts", "nodes", "two_node"),
+    [
+        (reports("12"), "h1=1 h2=2", "1"),
+        (reports("12", quorum_device="10.0.0.9"), "h1=1 h2=2", None),
+        (reports("123", "23"), "h2=1 h3=2 h1=3", "0"),
+        (reports("2", "123"), "h1=1 h2=2 h3=3", None),
+        (reports("123", "123", remove=["h1"]), "h2=2 h3=3", "1"),
+    ],
+)
+def test_nodes_keep_their_ids(hosts: list[dict[str, Any]], nodes: str, two_node: str | None) -> None:
+    config = compute_layout(hosts).config
+    assert [f"{name}={node.values['nodeid']}" for name, node in corosync.nodes_of(config).items()] == nodes.split()
+    assert config.find("quorum").values.get("two_node") == two_node
+
+
+@pytest.mark.parametrize(
+    ("profile", "requested", "expected"),
+    [("cautious", {}, (3.65, 4.38, 10)), ("fast", {}, (1, 1.2, 10)), ("fast", {"token": 10}, (10, 12, 22))],
+)
+def test_timeouts_follow_the_token(profile: str, requested: dict[str, float], expected: tuple[float, ...]) -> None:
+    timeouts = compute_timeouts(profile, requested, 3)
+    assert (timeouts.token, timeouts.consensus, timeouts.quorum_device) == expected
+
+
+@pytest.mark.parametrize("text", ["totem {", "}", "word"])
+def test_a_damaged_file_is_refused(text: str) -> None:
+    with pytest.raises(ValidationError, match="copy the file from another host"):
+        corosync.parse_config(text)
+
+
+@pytest.mark.parametrize(
+    ("changes", "message"),
+    [
+        ({"agent": "../bin/sh"}, "not the name of a fence agent"),
+        ({"options": {"password": "x"}}, "move it from 'options' to 'secrets'"),
+        ({"options": {"action": "off"}}, "the cluster sets 'action'"),
+        ({"secrets": {"password": "x\naction=off"}}, "one line as value"),
+    ],
+)
+def test_dangerous_devices_are_refused(changes: dict[str, Any], message: str) -> None:
+    with pytest.raises(ValidationError, match=message):
+        fencing.validate_device({**DEVICE, **changes})
+
+
+@pytest.mark.parametrize(("level", "is_refused"), [(1, True), (2, False)])
+def test_all_devices_of_a_level_must_work(level: int, is_refused: bool) -> None:
+    good = {"host": "h1", "tester": "h2", "device": "1", "level": 1, "error": "", "fences": True}
+    tests = [good, {**good, "host": "h2"}, {**good, "level": level, "error": "dead"}]
+    devices, hosts = fencing.fencing_problems(compute_layout(reports("12", last={"fence_tests": tests})))
+    assert (len(devices), bool(hosts)) == (1, is_refused)
+
+
+def test_a_new_password_is_planned_but_not_shown() -> None:
+    layout, configuration = compute_layout(reports("12")), etree.fromstring(resources.EMPTY_CIB)[0]
+    resources.configure(configuration, layout, [DEVICE])
+    (change,) = resources.plan_resources(configuration, layout, [{**DEVICE, "secrets": {"password": "new"}}])
+    (entry,) = change.lines()
+    assert entry.before == entry.after
+    assert (entry.after["ip"], entry.after["pcmk_delay_base"]) == ("bmc", "5s")
