@@ -12,6 +12,7 @@ import pytest
 
 from tests.ha.cluster_setup import KEY, example, is_unchanged, runtime, state_of
 from tests.ha.support import Cluster, eventually, fence_device
+from tests.integration.support.job_templates import run_job_template
 from tests.onboarding.support import run_lab
 
 VM = "member01"
@@ -81,6 +82,7 @@ def test_a_fourth_host_joins_and_leaves_while_a_vm_runs(cluster: Cluster) -> Non
         cluster.play("ha", state_of("h4"))
         assert '"h4"' not in cluster.shell("h2", "cibadmin --query --scope configuration; cat /etc/kvmops-ha.json")
         assert cluster.shell("h4", f"find /etc -path {KEY} -o -name 'kvmops-ha*'; pgrep -x corosync || true") == ""
+        assert "h4" not in cluster.shell("h2", "crm_node --list")
         assert "Expected votes:   3" in cluster.shell("h2", "corosync-quorumtool")
         assert (cluster.processes()[VM], cluster.boots()) == (before, boots)
     finally:
@@ -104,7 +106,7 @@ def test_timing_and_maintenance_change_while_a_vm_runs(cluster: Cluster) -> None
             assert runtime(cluster, "runtime.config.totem.token") == {token}
             assert cluster.shell("h1", mode) == "true"
     finally:
-        cluster.play("ha", {"kvm_ha_maintenance": "false"})
+        run_job_template("ha", {"kvm_ha_maintenance": "false"}, cluster.inventory)
     assert cluster.shell("h1", mode) == "false"
     assert (cluster.processes()[VM], cluster.boots()) == before
 

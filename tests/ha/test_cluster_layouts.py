@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from tests.ha.cluster_setup import KEY, example, is_unchanged, runtime, state_of
-from tests.ha.support import Cluster, eventually, fence_device
+from tests.ha.support import TIMEOUTS, Cluster, eventually, fence_device
 from tests.integration.playbooks.running import Run
 from tests.onboarding.support import run_lab
 
@@ -67,6 +67,9 @@ def test_a_new_cluster_needs_locks_all_hosts_and_fencing(hosts: Cluster) -> None
 
 
 def test_two_hosts_with_and_without_a_quorum_device(hosts: Cluster) -> None:
+    # The delay must exceed the time that fencing takes on a saturated machine.
+    hosts.variables["kvm_ha_timeouts"] = {**TIMEOUTS, "fence_delay": 30}
+    hosts.set_hosts(hosts.hosts)
     hosts.set_up()
     hosts.create(VM)
     before = hosts.processes()[VM]

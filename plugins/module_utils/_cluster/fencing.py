@@ -96,8 +96,9 @@ def call_agent(host: Hypervisor, device: Device, node: str, timeout: float, acti
     has_status = metadata.xpath("actions[not(action/@automatic='1')]/action[@name='status']")
     values["action"] = action or ("status" if has_status else "monitor")
     text = "".join(f"{name}={value}\n" for name, value in values.items())
+    command = ["env", "PYTHONWARNINGS=ignore", program]
     try:
-        done = subprocess.run([program], input=text, capture_output=True, text=True, timeout=timeout, check=False)
+        done = subprocess.run(command, input=text, capture_output=True, text=True, timeout=timeout, check=False)
     except subprocess.TimeoutExpired:
         return f"no answer within {timeout:g} s"
     if values["action"] == "status" and done.returncode == _IS_OFF:

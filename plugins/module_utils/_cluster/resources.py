@@ -12,13 +12,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from .._core.dataclass import dataclass
-from .._core.errors import ValidationError
+from .._core.errors import KvmError, ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.libs import etree
 from .._core.plan import Change, PlanEntry
 from .._core.text import HIDDEN
 from .._ha.cib import child, edit_cib, set_values, values_of
-from .._system.commands import RunCommands
 from .corosync import nodes_of
 from .fencing import PREFIX, Device, parameters
 from .layout import Layout
@@ -26,6 +25,7 @@ from .sbd import LEVEL, disk_devices, is_diskless, sbd_properties
 
 # The ID of properties that only apply until all hosts of a new cluster are online.
 SETUP_PROPERTIES = "kvmops-setup"
+_REMOVAL_ATTEMPTS = 200
 EMPTY_CIB = "<cib><configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>"
 
 
@@ -48,6 +48,30 @@ class ConfigurePacemaker(Change):
         edit_cib(host, lambda configuration: configure(configuration, self.layout, self.devices))
 
 
+@dataclass(frozen=True)
+class RemoveNode(Change):
+    """Remove a node from the CIB, and from the memory of the daemons, which would add it again."""
+
+    node: str
+
+    @property
+    def summary(self) -> str:
+        return f"remove the node {self.node}"
+
+    @property
+    def difference(self) -> tuple[str, Any, Any]:
+        return f"node {self.node}", "present", None
+
+    def apply(self, host: Hypervisor) -> None:
+        # The request is lost if crm_node disconnects before the controller has read it, so it gets the lowest priority.
+        # See https://github.com/ClusterLabs/pacemaker/pull/3171.
+        for _attempt in range(_REMOVAL_ATTEMPTS):
+            host.run(["chrt", "--idle", "0", "crm_node", "--force", "--remove", self.node])
+            if self.node not in host.run(["crm_node", "--list"]).split():
+                return
+        raise KvmError(f"Pacemaker still lists it; repeat 'crm_node --force --remove {self.node}' until it is gone.")
+
+
 def plan_resources(current: Any, layout: Layout, devices: Sequence[Device]) -> Iterator[Change]:
     """Yield the changes of the element `configuration`."""
     devices = [*devices, *disk_devices(layout)]
@@ -67,9 +91,12 @@ def plan_resources(current: Any, layout: Layout, devices: Sequence[Device]) -> I
             entries.append(PlanEntry(f"{verb} {name}", name, _displayed(old, public), _displayed(new, public)))
     if entries:
         yield ConfigurePacemaker(layout, devices, entries)
-    for node in layout.removed_nodes:
-        if node in current.xpath("nodes/node/@uname"):
-            yield RunCommands(f"remove the node {node}", [["crm_node", "--force", "--remove", node]])
+    # At its next start, the cluster would try to fence a node that is only left in the CIB.
+    members = nodes_of(layout.config)
+    numbers = [node.values.get("nodeid") for node in members.values()]
+    for node in current.xpath("nodes/node[not(@type) or @type='member']"):
+        if node.get("id") not in numbers and node.get("uname") not in members:
+            yield RemoveNode(node.get("uname"))
 
 
 def _overloads(configuration: Any, layout: Layout) -> Iterator[str]:
