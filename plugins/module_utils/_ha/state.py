@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import re
+import time
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -84,12 +85,18 @@ def current_status(host: Hypervisor) -> Status:
 def wait_until_idle(host: Hypervisor, timeout: int) -> Status:
     """Wait until the cluster has completed all actions, and return its status after that."""
 
+    start = time.monotonic()
+
+    def sleep(seconds: float) -> None:
+        """Wait longer and longer, because Pacemaker logs each query."""
+        time.sleep(min(seconds + (time.monotonic() - start) / 5, 10))
+
     def poll() -> Status | None:
         coordinator = Status(read_status(host)).coordinator
         _code, *output = host.run_unchecked(["crmadmin", "--status", coordinator]) if coordinator else (1, "")
         return current_status(host) if "S_IDLE" in "".join(output) else None
 
-    return wait_for(poll, timeout, "The cluster did not complete its actions (see 'pcs status')")
+    return wait_for(poll, timeout, "The cluster did not complete its actions (see 'pcs status')", sleep=sleep)
 
 
 def last_known_cib(host: Hypervisor) -> Any:
