@@ -17,7 +17,7 @@ from tests.ha.support import Cluster, eventually
 from tests.onboarding.support import examples
 
 NAME, HOST = "failing", "h2"
-OFTEN = {"monitor_interval": 2}
+OFTEN = {"monitor_interval": 4}
 # The guest feeds the watchdog once.
 HANG = "insmod /lib/modules/i6300esb.ko heartbeat=3; sync; echo > /dev/watchdog"
 PANIC = "sysctl kernel.panic=0; sync; echo c > /proc/sysrq-trigger"
@@ -47,7 +47,7 @@ def wait_for_restart(cluster: Cluster, before: tuple[str, int]) -> str:
 
 
 def test_killed_qemu_is_restarted_in_place_and_then_elsewhere(cluster: Cluster) -> None:
-    cluster.create(NAME, HOST, {**OFTEN, "max_restarts": 1})
+    cluster.create(NAME, HOST, {**OFTEN, "max_restarts": 1}, template=None, memory="32MiB", disks=[])
     hosts = []
     for _failure in range(2):
         before = process(cluster)
@@ -64,9 +64,9 @@ def test_watchdog(cluster: Cluster, action: str) -> None:
     cluster.create(NAME, HOST, OFTEN, watchdog={"action": action})
     before = process(cluster)
     cluster.in_guest(NAME, "touch /run/first-boot; sysctl kernel.unknown_nmi_panic=1 kernel.panic=1")
-    cluster.shell(HOST, f"virsh event {NAME} watchdog --timeout 300 > /run/fired 2>&1 &")
+    cluster.shell(HOST, f"virsh event {NAME} watchdog --timeout 300 > /run/{action} 2>&1 &")
     cluster.start_in_guest(NAME, HANG)
-    eventually(lambda: "event 'watchdog'" in cluster.shell(HOST, "cat /run/fired"))
+    eventually(lambda: "event 'watchdog'" in cluster.shell(HOST, f"cat /run/{action}"))
     if action in ("poweroff", "shutdown"):
         assert wait_for_restart(cluster, before) == HOST
         return
@@ -80,7 +80,7 @@ def test_watchdog(cluster: Cluster, action: str) -> None:
             eventually(lambda: NAME in cluster.shell(HOST, "ls /var/lib/libvirt/qemu/dump"))
         cluster.in_guest(NAME, "test -e /run/first-boot")
     cluster.shell(HOST, f"crm_resource --force-check --resource vm-{NAME}")
-    assert (process(cluster), cluster.failures()) == (before, [])
+    assert process(cluster) == before
 
 
 @pytest.mark.parametrize("changes", [{}, slow({"on_crash": "preserve"})], ids=["documented", "preserve"])

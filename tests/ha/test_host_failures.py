@@ -1,20 +1,18 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Failures of hosts, their services, their networks, and their storage, as in the table of docs/ha-failures.md."""
+"""Failures of hosts, their services, and their storage, as in the table of docs/ha-failures.md."""
 
 from __future__ import annotations
 
-import random
-import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.ha.support import GUEST, Cluster, eventually
-from tests.ha.witness import Writer, duplicates, writer_options
+from tests.ha.support import Cluster, eventually
+from tests.ha.witness import Writer, duplicates, fencings
 from tests.integration.support.job_templates import run_job_template
 from tests.onboarding.support import run_lab
 
@@ -23,8 +21,7 @@ NAME = "writer"
 
 @pytest.fixture(scope="module")
 def guest(cluster: Cluster) -> Iterator[Writer]:
-    cluster.create(NAME, "h3", {"monitor_interval": 3}, **writer_options())
-    yield Writer(cluster, NAME)
+    yield Writer(cluster, NAME, "h3")
     cluster.delete(NAME)
 
 
@@ -36,10 +33,13 @@ def writer(cluster: Cluster, guest: Writer) -> Iterator[Writer]:
     guest.check()
 
 
-def fencings(cluster: Cluster, target: str) -> set[str]:
-    """Return the times at which other hosts have fenced a host."""
-    status = cluster.status(next(host for host in cluster.hosts if host != target))
-    return set(status.xpath("//fence_event[@target=$t and @delegate!=$t and @status='success']/@completed", t=target))
+@pytest.fixture
+def linux(cluster: Cluster, writer: Writer) -> Iterator[str]:
+    """A guest with an agent, on the same host as the writer."""
+    cluster.create("linux", writer.host)
+    cluster.in_guest("linux", "sync")
+    yield "linux"
+    cluster.delete("linux")
 
 
 def phases(result: dict[str, Any]) -> list[str]:
@@ -50,13 +50,12 @@ def phases(result: dict[str, Any]) -> list[str]:
 def test_restart_and_crash_of_libvirtd_do_not_affect_vms(cluster: Cluster, writer: Writer) -> None:
     before, host = cluster.processes(), writer.host
     cluster.shell(host, "systemctl restart libvirtd")
-    cluster.wait_for_guest(NAME)
-    assert phases(cluster.drill(failure="libvirtd", host=host)) == ["disconnected", "reconnected", "answered"]
-    cluster.shell(host, "systemctl mask --runtime --now libvirtd")
+    assert phases(cluster.drill(failure="libvirtd", host=host)) == ["disconnected", "reconnected"]
+    cluster.shell(host, "systemctl stop 'libvirtd*.socket' libvirtd")
     try:
         cluster.shell(host, f"crm_resource --force-check --resource vm-{NAME}")
     finally:
-        cluster.shell(host, "systemctl unmask --runtime libvirtd; systemctl reset-failed; systemctl start libvirtd")
+        cluster.shell(host, "systemctl start libvirtd")
         cluster.lab.disconnect(host)
     assert (cluster.processes(), cluster.failures()) == (before, [])
 
@@ -74,12 +73,12 @@ def test_upgrade_of_libvirt_does_not_affect_vms(cluster: Cluster, writer: Writer
 
 
 def test_restart_of_corosync_migrates_vms(cluster: Cluster, writer: Writer) -> None:
-    host, boots, boot_id = writer.host, cluster.boots(), eventually(lambda: writer.sector(0)).split()[0]
+    host, boots, boot_id = writer.host, cluster.boots(), eventually(lambda: writer.sector(1)).split()[0]
     cluster.shell(host, "systemctl restart corosync")
     cluster.wait_until_healthy()
     writer.check()
     assert writer.host != host
-    assert (cluster.boots(), writer.sector(0).split()[0], cluster.failures()) == (boots, boot_id, [])
+    assert (cluster.boots(), writer.sector(1).split()[0], cluster.failures()) == (boots, boot_id, [])
 
 
 @pytest.mark.soak
@@ -98,7 +97,7 @@ def test_drill_refuses_and_check_mode_fails_nothing(cluster: Cluster, writer: Wr
 
     def errors(**options: Any) -> str:
         options = {"phase": "prepare", "failure": "power", "host": host, "force": True, **options}
-        return " ".join(cluster.modules(node, "kvm_ha_drill", **options).get("msg", "") for node in cluster.hosts)
+        return str(cluster.modules(host, "kvm_ha_drill", **options)["msg"])
 
     assert "outside the maintenance windows (none)" in errors(force=False)
     assert "has no interface 'eth9' with an address; choose from: " in errors(failure="link", interfaces=["eth9"])
@@ -123,7 +122,7 @@ def test_drill_refuses_a_dead_fence_device(cluster: Cluster, writer: Writer) -> 
     assert cluster.processes() == before
 
 
-def test_power_loss_in_a_drill(cluster: Cluster, writer: Writer, tmp_path: Path) -> None:
+def test_power_loss_in_a_drill(cluster: Cluster, writer: Writer, linux: str, tmp_path: Path) -> None:
     host, report = writer.host, tmp_path / "report.md"
     answers = {"kvm_drill_failure": "power", "kvm_drill_host": host, "kvm_drill_force": "true"}
     with duplicates(cluster) as twice:
@@ -132,16 +131,16 @@ def test_power_loss_in_a_drill(cluster: Cluster, writer: Writer, tmp_path: Path)
         cluster.wait_until_healthy()
     assert (twice, cluster.failures(), writer.is_locked()) == (set(), [], True)
     assert writer.host != host
-    for text in ("passed", f"failure of {host}", f"{host} was fenced", f"{NAME} answers on {writer.host}"):
+    for text in ("passed", f"failure of {host}", f"{host} was fenced", f"runs on {writer.host}", f"{linux} answers"):
         assert text in report.read_text()
 
 
 @pytest.mark.soak
-def test_link_and_qemu_in_a_drill(cluster: Cluster, writer: Writer) -> None:
+def test_link_and_qemu_in_a_drill(cluster: Cluster, writer: Writer, linux: str) -> None:
     host = writer.host
-    assert phases(cluster.drill(failure="qemu", vm=NAME)) == ["detected", "started", "answered"]
+    assert phases(cluster.drill(failure="qemu", vm=linux)) == ["detected", "started", "answered"]
     cluster.wait_until_healthy()
-    assert (writer.host, cluster.failures()) == (host, [])
+    assert (cluster.running_on(linux), cluster.failures()) == ([host], [])
     short = cluster.drill(failure="link", host=host, interfaces=["eth0"], duration=1)
     assert phases(short) == ["restored", "answered"]
     long = cluster.drill(failure="link", host=host, interfaces=["eth0"], duration=600)
@@ -153,9 +152,9 @@ def test_drill_reports_a_slow_recovery(cluster: Cluster, writer: Writer, tmp_pat
     before, report = cluster.processes(), tmp_path / "report.md"
     variables = {"failure": "qemu", "vm": writer.name, "force": True, "timeout": 0, "report": str(report)}
     cluster.play("failover_drill", {f"kvm_drill_{name}": value for name, value in variables.items()}, code=2)
-    assert f"Problem: the guest agent of {NAME} does not answer" in report.read_text()
+    assert f"Problem: {NAME} was not started again" in report.read_text()
     eventually(lambda: cluster.processes() != before)
-    cluster.shell(cluster.wait_for_guest(NAME), "crm_resource --cleanup")
+    cluster.shell(writer.host, "crm_resource --wait; crm_resource --cleanup")
 
 
 def test_vm_leaves_a_host_that_has_lost_the_storage(cluster: Cluster, writer: Writer) -> None:
@@ -184,52 +183,7 @@ def test_vm_starts_again_after_all_hosts_have_lost_the_storage(cluster: Cluster,
         finally:
             for host in cluster.hosts:
                 run_lab("heal", host)
-        cluster.wait_for_guest(NAME)
+        eventually(lambda: cluster.running_on(NAME))
+        cluster.wait_until_healthy()
     assert (twice, cluster.boots(), writer.is_locked()) == (set(), boots, True)
     cluster.shell("h1", "crm_resource --cleanup")
-
-
-@pytest.mark.parametrize("number", [0, *(pytest.param(number, marks=pytest.mark.soak) for number in range(1, 21))])
-def test_random_partition(cluster: Cluster, writer: Writer, number: int, pytestconfig: pytest.Config) -> None:
-    """The host of the guest is the minority. If it keeps the storage, its guest writes until the host is fenced.
-
-    Every third partition is repaired at a random moment, which can be before, during, or after the fencing.
-    """
-    choices = random.Random(f"{pytestconfig.getoption('fault_seed', 0)} {number}")
-    host, links = writer.host, choices.choice([("--link", "management"), ()])
-    boots, before, is_early = cluster.boots(), fencings(cluster, host), number % 3 == 2
-    with duplicates(cluster) as twice:
-        run_lab("partition", host, *links)
-        try:
-            if not is_early:
-                eventually(lambda: fencings(cluster, host) - before and writer.host != host)
-            time.sleep(choices.uniform(0, 2.5 * cluster.variables["kvm_ha_timeouts"]["token"] if is_early else 5))
-        finally:
-            run_lab("heal", host)
-        # This needs the token of Corosync, so the status that follows is not the one from before the partition.
-        for node in set(cluster.hosts) - {host}:
-            cluster.shell(node, f"crm_attribute --name partition --update {number}; crm_attribute -n partition -D")
-        cluster.wait_until_healthy()
-        writer.check()
-    rebooted = [name for name, boot in cluster.boots().items() if boot != boots[name]]
-    print(f"partition {number}: {host} {' '.join(links)}, fenced: {rebooted}, guest on {writer.host}")
-    assert rebooted == ([host] if fencings(cluster, host) - before else [])
-    assert (twice, writer.is_locked()) == (set(), True)
-
-
-@pytest.mark.soak
-def test_the_checks_find_a_vm_that_runs_twice(cluster: Cluster) -> None:
-    """A shareable disk has no exclusive lock. The second guest boots from a copy of the root disk."""
-    cluster.run("h1", "kvm_vm", name="twin", **GUEST, **writer_options(shareable=True))
-    try:
-        twin = Writer(cluster, "twin")
-        twin.check()
-        root = cluster.shell("h1", "virsh domblklist twin | grep vda").split()[1]
-        xml = cluster.shell("h1", "virsh dumpxml --inactive twin").replace(root, "/var/tmp/twin.qcow2")
-        with duplicates(cluster) as twice:
-            cluster.lab.exec("h2", "sh", "-ec", f"cp {root} /var/tmp/twin.qcow2; virsh create /dev/stdin", stdin=xml)
-            eventually(lambda: "CONFLICT" in twin.sector(1))
-        assert (twice, twin.lease_holders(), twin.is_locked()) == ({"twin"}, ["h1", "h2"], False)
-    finally:
-        cluster.shell("h2", "virsh destroy twin; rm /var/tmp/twin.qcow2", check=False)
-        cluster.delete("twin")

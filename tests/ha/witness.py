@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import hashlib
 import os
+import subprocess
+import tempfile
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -15,39 +17,28 @@ from pathlib import Path
 from typing import Any
 
 from kvmlab.cgroups import Group
-from tests.ha.support import SETTINGS, Cluster, eventually
-
-# From each boot on, the guest writes its boot ID and a counter to the first sector of its second disk. If it finds
-# something else there, another guest has written since its first write. It records this in the second sector.
-_SCRIPT = """
-read id < /proc/sys/kernel/random/boot_id
-put() { echo "$2" | dd of=/dev/vdb bs=512 seek=$1 conv=sync,fsync oflag=direct; }
-n=0
-while put 0 "$id $n"; do
-    sleep 1
-    found=$(dd if=/dev/vdb bs=512 count=1 iflag=direct) || exit
-    [ "$found" = "$id $n" ] || put 1 "CONFLICT: wrote $id $n, read $found"
-    n=$((n + 1))
-done 2> /dev/null
-"""
-_SAFE = {"cache": "none", "error_policy": "stop"}
+from kvmlab.guests_sectors import build
+from tests.ha.support import POOL, SETTINGS, Cluster, eventually
 
 
-def writer_options(**data_disk: Any) -> dict[str, Any]:
-    """Return the options of kvm_vm for a guest that writes all the time."""
-    return {
-        "disks": [{"name": "root", **_SAFE}, {"name": "data", "size": "1MiB", "format": "raw", **_SAFE, **data_disk}]
-    }
+def _boot_sector() -> bytes:
+    with tempfile.TemporaryDirectory() as folder:
+        return build(Path(__file__).with_name("writer.s"), Path(folder), Path(folder, "writer.img")).read_bytes()
 
 
 class Writer:
-    """Starts the writes in a guest with `writer_options`, and checks them."""
+    """A new VM whose guest, writer.s, boots at once, writes all the time, and notices other writers."""
 
-    def __init__(self, cluster: Cluster, name: str) -> None:
+    def __init__(self, cluster: Cluster, name: str, host: str, shareable: bool = False) -> None:
         self.cluster, self.name = cluster, name
-        start = "echo '::respawn:/bin/sh /writer' >> /etc/inittab; sync; kill -HUP 1"
-        cluster.in_guest(name, f"cat > /writer << 'END'{_SCRIPT}END\n{start}")
-        self.disk = cluster.shell(self.host, f"virsh domblklist {name} | grep vdb").split()[1]
+        disk = {"name": "root", "size": "4MiB", "format": "raw", "cache": "none", "error_policy": "stop"}
+        options: dict[str, Any] = {"memory": "32MiB", "nics": [], "disks": [{**disk, "shareable": shareable}]}
+        cluster.run(host, "kvm_vm", name=name, pool=POOL, state="stopped", **options)
+        self.disk = cluster.shell(host, f"virsh domblklist {name} | grep vda").split()[1]
+        copy = cluster.lab.ssh(host, "dd", f"of={self.disk}", "conv=notrunc,fsync", "status=none")
+        subprocess.run(copy, input=_boot_sector(), check=True)
+        resource = {"enabled": False} if shareable else {"monitor_interval": 5, "stop_timeout": 1}
+        cluster.run(host, "kvm_vm", name=name, state="running", ha=resource)
         self.lease = f"/srv/shared/disk-locks/{hashlib.sha256(self.disk.encode()).hexdigest()}"
 
     @property
@@ -55,8 +46,13 @@ class Writer:
         return eventually(lambda: self.cluster.running_on(self.name))[0]
 
     def sector(self, number: int) -> str:
-        command = f"dd if={self.disk} bs=512 skip={number} count=1 iflag=direct"
-        return self.cluster.shell(self.host, command).strip("\0\n")
+        """Return the boot ID and the counter in a sector, or "" if it is empty."""
+        command = f"dd if={self.disk} bs=512 skip={number} count=1 iflag=direct | od -A n -N 8 -t u4"
+        boot_id, counter = self.cluster.shell(self.host, command).split()
+        return "" if counter == "0" else f"{boot_id} {counter}"
+
+    def is_running(self) -> bool:
+        return self.cluster.shell(self.host, f"virsh domstate {self.name}", check=False) == "running"
 
     def lease_holders(self) -> list[str]:
         """Return the hosts whose virtlockd has opened the lease. It does so only while it has the lock."""
@@ -80,11 +76,11 @@ class Writer:
         seen: set[str] = set()
 
         def has_written() -> bool:
-            seen.add(self.sector(0))
+            seen.add(self.sector(1))
             return len(seen) > 2
 
         eventually(has_written)
-        assert self.sector(1) == ""
+        assert self.sector(2) == ""
         assert self.lease_holders() == [self.host]
         eventually(lambda: self.cluster.defined_on(self.name) == [self.host])
 
@@ -109,3 +105,9 @@ def duplicates(cluster: Cluster) -> Iterator[set[str]]:
         finally:
             finished.set()
         watching.result()
+
+
+def fencings(cluster: Cluster, target: str) -> set[str]:
+    """Return the times at which other hosts have fenced a host."""
+    status = cluster.status(next(host for host in cluster.hosts if host != target))
+    return set(status.xpath("//fence_event[@target=$t and @delegate!=$t and @status='success']/@completed", t=target))
