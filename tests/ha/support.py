@@ -165,6 +165,16 @@ class Cluster:
         resource = {"enabled": True, "stop_timeout": 5, **(ha or {})}
         return self.run(host, "kvm_vm", name=name, **{**GUEST, **options}, ha=resource)
 
+    def define_from_sector(self, name: str, host: str, sector: bytes, shareable: bool = False, **options: Any) -> str:
+        """Create a stopped VM outside the cluster, whose guest is a boot sector. Return the path of its disk."""
+        disk = {"name": "root", "size": "4MiB", "format": "raw", "cache": "none", "error_policy": "stop"}
+        options.update(memory="32MiB", nics=[], disks=[{**disk, "shareable": shareable}])
+        self.run(host, "kvm_vm", name=name, pool=POOL, state="stopped", **options)
+        path = self.shell(host, f"virsh domblklist {name} | grep vda").split()[1]
+        copy = self.lab.ssh(host, "dd", f"of={path}", "conv=notrunc,fsync", "status=none")
+        subprocess.run(copy, input=sector, check=True)
+        return path
+
     def delete(self, *names: str) -> None:
         """Delete guests, wherever they are."""
         for name in names:

@@ -7,26 +7,27 @@ from __future__ import annotations
 
 import os
 import signal
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
 import yaml
 
-from tests.ha.support import Cluster, eventually
+from tests.ha.support import SETTINGS, Cluster, eventually
 from tests.onboarding.support import examples
 
 NAME, HOST = "failing", "h2"
 OFTEN = {"monitor_interval": 4}
-# The guest feeds the watchdog once.
-HANG = "insmod /lib/modules/i6300esb.ko heartbeat=3; sync; echo > /dev/watchdog"
+# How often a guest that hangs boots at least, and the state of its VM, for each action of the watchdog.
+ACTIONS = {
+    **dict.fromkeys(("none", "shutdown", "inject-nmi", "dump"), (1, "running")),
+    "pause": (1, "paused"),
+    "reset": (2, "running"),
+    "poweroff": (2, "shut off"),
+}
 PANIC = "sysctl kernel.panic=0; sync; echo c > /proc/sysrq-trigger"
 # The tiny guest only has the driver for the PCI variant of the panic device.
 PVPANIC = "<qemu:commandline><qemu:arg value='-device'/><qemu:arg value='pvpanic-pci,addr=0x10'/></qemu:commandline>"
-
-
-def slow(*values: Any) -> Any:
-    return pytest.param(*values, marks=pytest.mark.soak)
 
 
 @pytest.fixture(autouse=True)
@@ -42,7 +43,7 @@ def process(cluster: Cluster) -> tuple[str, int]:
 def wait_for_restart(cluster: Cluster, before: tuple[str, int]) -> str:
     """Wait until the cluster has started a new QEMU process, and return its host."""
     eventually(lambda: process(cluster) != before)
-    cluster.shell(HOST, "crm_resource --wait")
+    cluster.wait_until_healthy()
     return process(cluster)[0]
 
 
@@ -58,32 +59,8 @@ def test_killed_qemu_is_restarted_in_place_and_then_elsewhere(cluster: Cluster) 
 
 
 @pytest.mark.parametrize(
-    "action", ["poweroff", *map(slow, ("reset", "shutdown", "inject-nmi", "pause", "dump", "none"))]
+    "changes", [{}, pytest.param({"on_crash": "preserve"}, marks=pytest.mark.soak)], ids=["documented", "preserve"]
 )
-def test_watchdog(cluster: Cluster, action: str) -> None:
-    cluster.create(NAME, HOST, OFTEN, watchdog={"action": action})
-    before = process(cluster)
-    cluster.in_guest(NAME, "touch /run/first-boot; sysctl kernel.unknown_nmi_panic=1 kernel.panic=1")
-    cluster.shell(HOST, f"virsh event {NAME} watchdog --timeout 300 > /run/{action} 2>&1 &")
-    cluster.start_in_guest(NAME, HANG)
-    eventually(lambda: "event 'watchdog'" in cluster.shell(HOST, f"cat /run/{action}"))
-    if action in ("poweroff", "shutdown"):
-        assert wait_for_restart(cluster, before) == HOST
-        return
-    if action == "pause":
-        assert cluster.shell(HOST, f"virsh domstate {NAME}") == "paused"
-    elif action in ("reset", "inject-nmi"):
-        opening = {"execute": "guest-file-open", "arguments": {"path": "/run/first-boot"}}
-        eventually(lambda: "No such file" in cluster.ask_agent(HOST, NAME, opening))
-    else:
-        if action == "dump":
-            eventually(lambda: NAME in cluster.shell(HOST, "ls /var/lib/libvirt/qemu/dump"))
-        cluster.in_guest(NAME, "test -e /run/first-boot")
-    cluster.shell(HOST, f"crm_resource --force-check --resource vm-{NAME}")
-    assert process(cluster) == before
-
-
-@pytest.mark.parametrize("changes", [{}, slow({"on_crash": "preserve"})], ids=["documented", "preserve"])
 def test_kernel_panic_restarts_the_vm(cluster: Cluster, changes: dict[str, Any]) -> None:
     (example,) = yaml.safe_load(examples("ha-failures.md")[0])["kvm_vms"]
     options = {**example, **changes, "name": NAME, "ha": OFTEN}
@@ -91,3 +68,34 @@ def test_kernel_panic_restarts_the_vm(cluster: Cluster, changes: dict[str, Any])
     before = process(cluster)
     cluster.start_in_guest(NAME, PANIC)
     assert wait_for_restart(cluster, before) == HOST
+
+
+@pytest.fixture(scope="module")
+def expirations(cluster: Cluster) -> Iterator[Callable[[str], int]]:
+    """Start a VM for each action, whose guest hangs. Provide a function that counts how often its watchdog expired."""
+    sector = (SETTINGS.cache / "guests/watchdog.img").read_bytes()
+    for action in ACTIONS:
+        cluster.define_from_sector(action, HOST, sector, watchdog={"model": "ib700", "action": action})
+    listen = "stdbuf -oL virsh event --event watchdog --loop"
+    cluster.shell(HOST, f"systemd-run --collect --unit events -p StandardOutput=truncate:/run/events {listen}")
+    cluster.run(HOST, "kvm_ha", vms=[{"vm": name, "avoid": ["h1", "h3"], "max_restarts": 1} for name in ACTIONS])
+    # kvm_ha would expect that the VMs keep running.
+    cluster.shell(HOST, f"pcs resource enable {' '.join(f'vm-{name}' for name in ACTIONS)}")
+    yield lambda name: cluster.shell(HOST, "cat /run/events").count(f"'{name}'")
+    cluster.shell(HOST, "systemctl stop events")
+    cluster.run(HOST, "kvm_ha", vms=[{"vm": name, "state": "absent"} for name in ACTIONS])
+    cluster.delete(*ACTIONS)
+
+
+@pytest.mark.parametrize("action", ACTIONS)
+def test_watchdog(cluster: Cluster, expirations: Callable[[str], int], action: str) -> None:
+    boots, state = ACTIONS[action]
+    eventually(lambda: expirations(action) >= boots)
+    if action == "dump":
+        eventually(lambda: "dump" in cluster.shell(HOST, "ls /var/lib/libvirt/qemu/dump"))
+    eventually(lambda: cluster.shell(HOST, f"virsh domstate {action}") == state)
+    if action == "poweroff":
+        assert "vm-poweroff_monitor_10000" in cluster.failures()
+    else:
+        cluster.shell(HOST, f"crm_resource --force-check --resource vm-{action}")
+        assert f"vm-{action}_monitor_10000" not in cluster.failures()

@@ -154,7 +154,8 @@ def test_drill_reports_a_slow_recovery(cluster: Cluster, writer: Writer, tmp_pat
     cluster.play("failover_drill", {f"kvm_drill_{name}": value for name, value in variables.items()}, code=2)
     assert f"Problem: {NAME} was not started again" in report.read_text()
     eventually(lambda: cluster.processes() != before)
-    cluster.shell(writer.host, "crm_resource --wait; crm_resource --cleanup")
+    eventually(writer.is_running)
+    cluster.shell("h1", "crm_resource --cleanup")
 
 
 def test_vm_leaves_a_host_that_has_lost_the_storage(cluster: Cluster, writer: Writer) -> None:

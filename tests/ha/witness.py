@@ -7,18 +7,16 @@ from __future__ import annotations
 
 import hashlib
 import os
-import subprocess
 import tempfile
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Any
 
 from kvmlab.cgroups import Group
 from kvmlab.guests_sectors import build
-from tests.ha.support import POOL, SETTINGS, Cluster, eventually
+from tests.ha.support import SETTINGS, Cluster, eventually
 
 
 def _boot_sector() -> bytes:
@@ -31,12 +29,7 @@ class Writer:
 
     def __init__(self, cluster: Cluster, name: str, host: str, shareable: bool = False) -> None:
         self.cluster, self.name = cluster, name
-        disk = {"name": "root", "size": "4MiB", "format": "raw", "cache": "none", "error_policy": "stop"}
-        options: dict[str, Any] = {"memory": "32MiB", "nics": [], "disks": [{**disk, "shareable": shareable}]}
-        cluster.run(host, "kvm_vm", name=name, pool=POOL, state="stopped", **options)
-        self.disk = cluster.shell(host, f"virsh domblklist {name} | grep vda").split()[1]
-        copy = cluster.lab.ssh(host, "dd", f"of={self.disk}", "conv=notrunc,fsync", "status=none")
-        subprocess.run(copy, input=_boot_sector(), check=True)
+        self.disk = cluster.define_from_sector(name, host, _boot_sector(), shareable)
         resource = {"enabled": False} if shareable else {"monitor_interval": 5, "stop_timeout": 1}
         cluster.run(host, "kvm_vm", name=name, state="running", ha=resource)
         self.lease = f"/srv/shared/disk-locks/{hashlib.sha256(self.disk.encode()).hexdigest()}"
