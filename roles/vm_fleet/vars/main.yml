@@ -43,7 +43,7 @@ __vm_fleet_creatable_vms: "{{ [] if __vm_fleet_is_limited else __vm_fleet_pinned
 __vm_fleet_unverifiable_vms: "{{ __vm_fleet_missing_vms | reject('in', __vm_fleet_creatable_vms) }}"
 __vm_fleet_skipped_vms: >-
   {%- if __vm_fleet_unavailable_hosts -%}{%- with -%}
-    {{ __vm_fleet_unverifiable_vms | union(__vm_fleet_pinned_vms | selectattr('host', 'in', __vm_fleet_unavailable_hosts)) }}
+    {{ __vm_fleet_unverifiable_vms }}
   {%- endwith -%}{%- else -%}{{ [] }}{%- endif -%}
 
 # VMs on hosts in maintenance are not changed, and no VMs are created there.

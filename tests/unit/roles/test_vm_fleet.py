@@ -156,12 +156,12 @@ LISTED = [{"name": "a"}, {"name": "x"}, {"name": "new"}, {"name": "pinned", "hos
 SKIPPED: list[tuple[tuple[str, ...], dict[str, Any], list[str]]] = [
     (("h1", "h2", "h3"), {}, []),
     # h3 is not reachable; "pinned" names another host, so it is created there
-    (("h1", "h2"), {}, ["x", "new", "b"]),
+    (("h1", "h2"), {}, ["x", "new"]),
     # --limit excludes h3: any missing VM may have moved there
     (
         ("h1", "h2"),
         {"ansible_play_hosts_all": ["h1", "h2"], "vm_fleet_hosts": list(VMS_BY_HOST)},
-        ["x", "new", "pinned", "b"],
+        ["x", "new", "pinned"],
     ),
     # h3 belongs to another cluster
     (("h1", "h2"), {"vm_fleet_hosts": ["h1", "h2"]}, []),
