@@ -18,6 +18,15 @@
     - name: Choose the destinations of the VMs
       ansible.builtin.import_tasks: choose.yml
 
+    - name: Check that the cluster can run its VMs without the host
+      kvmops.datacenter.kvm_ha_host:
+        standby: true
+        uri: "{{ host_maintenance_uri | default(omit) }}"
+      check_mode: true
+      changed_when: false
+      when: __host_maintenance_starts_standby and not __host_maintenance_stops_ha_vms
+      any_errors_fatal: true
+
     # The state is written before VMs are migrated, so that an interrupted run can be completed or reverted.
     - name: Create the directory of the maintenance state
       ansible.builtin.file:
@@ -57,13 +66,11 @@
       when: inventory_hostname == host_maintenance_host and __host_maintenance_power_specs | length > 0
 
     # In check mode, the VMs that cannot be migrated are still running.
-    - name: Let the cluster move its running VMs
+    - name: Start the standby, so that the cluster moves its remaining VMs
       kvmops.datacenter.kvm_ha_host:
         standby: true
         uri: "{{ host_maintenance_uri | default(omit) }}"
-      when:
-        - __host_maintenance_enters and __host_maintenance_ha_info.cluster.node is defined
-        - not (ansible_check_mode and __host_maintenance_power_specs)
+      when: __host_maintenance_starts_standby and not (ansible_check_mode and __host_maintenance_stops_ha_vms)
 
     - name: Delete the maintenance state
       ansible.builtin.file:

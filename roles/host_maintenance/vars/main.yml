@@ -32,10 +32,17 @@ __host_maintenance_record: "{{ __host_maintenance_facts.maintenance.vms | defaul
 __host_maintenance_left_vms: >-
   {{ __host_maintenance_record | dict2items | rejectattr('value.host', 'eq', host_maintenance_host) | map(attribute='key') }}
 
-# Running VMs with high availability. The cluster moves them away itself, and restarts those that it must not migrate.
+# Running VMs with high availability. The cluster moves those with an affinity, and restarts those that must not be migrated. kvm_migrate
+# moves the others, because Pacemaker restarts a VM if its migration fails.
 __host_maintenance_ha_facts: "{{ (__host_maintenance_ha_info.cluster.vms | default({})).values() | rejectattr('state', 'eq', 'stopped') }}"
 __host_maintenance_ha_vms: "{{ __host_maintenance_ha_facts | map(attribute='name') }}"
+__host_maintenance_affine_vms: >-
+  {%- set vms = __host_maintenance_ha_facts | selectattr('keep_with') | list + __host_maintenance_ha_facts | selectattr('keep_apart') | list -%}
+  {{ [vms | map(attribute='name'), vms | map(attribute='keep_with'), vms | map(attribute='keep_apart')] | map('list') | flatten
+     | select('in', __host_maintenance_ha_vms) }}
 __host_maintenance_restarted_vms: "{{ __host_maintenance_ha_facts | rejectattr('migrate') | map(attribute='name') }}"
+__host_maintenance_starts_standby: "{{ __host_maintenance_enters and __host_maintenance_ha_info.cluster.node is defined }}"
+__host_maintenance_stops_ha_vms: "{{ __host_maintenance_power_specs | selectattr('name', 'in', __host_maintenance_ha_vms) | length > 0 }}"
 
 # VMs on this host, and those of them to migrate.
 __host_maintenance_vms: "{{ __host_maintenance_vm_info.vms }}"
@@ -97,7 +104,7 @@ __host_maintenance_routes: >-
   {%- endfor -%}
   {%- endfor -%}
   {{ routes | combine(__host_maintenance_plan.destinations) | dict2items
-     | rejectattr('key', 'in', __host_maintenance_ha_vms if __host_maintenance_enters else []) | items2dict }}
+     | rejectattr('key', 'in', __host_maintenance_affine_vms if __host_maintenance_enters else []) | items2dict }}
 __host_maintenance_departed_vms: "{{ __host_maintenance_left_vms if __host_maintenance_is_source else [] }}"
 __host_maintenance_is_source: >-
   {{ inventory_hostname == host_maintenance_host if __host_maintenance_enters
