@@ -55,6 +55,7 @@ options:
         longer exists, the task fails. The VM may have moved to another host and must not be created twice.
       - If set, all other missing VMs in O(vms) are created, even if they were migrated from this host. Only set it if
         they exist on no other host.
+      - If set, a VM with high availability that is on another host is skipped with a warning. Its state is V(moved).
     type: list
     elements: str
   cluster_macs:
@@ -218,7 +219,8 @@ def main() -> None:
         check_moved(host, specs, module.params["must_exist"])
         parallel, turn = module.params["parallel"], module.params["turn"]
         dry_run = module.check_mode or turn == []
-        outcomes = converge_vms(host, specs, dry_run, parallel, brief=True, turn=turn)
+        skip_moved = module.params["must_exist"] is not None
+        outcomes = converge_vms(host, specs, dry_run, parallel, brief=True, turn=turn, skip_moved=skip_moved)
         report(bulk_result(outcomes, "vms", module._diff and turn != []))
         if turn is not None:
             report({"failed": False})

@@ -13,7 +13,7 @@ author:
   - KVM Ops (@kvmops)
 description:
   - Add VMs to the Pacemaker cluster of the role C(ha_watchdog), which restarts them if they or their hosts fail.
-  - Add a VM on the host that has it. Afterwards, the task can run on any host of the cluster.
+  - To add a VM, or to remove a stopped one, run the task on its host. Otherwise, any host of the cluster will do.
   - Options that are not set keep their values. A change is refused if the cluster would have to stop a VM for it.
   - The disks of the VM must be on shared storage. Its autostart is turned off.
 options:

@@ -96,6 +96,8 @@ def test_power_states_and_migrations(cluster: Cluster) -> None:
     on(cluster, "h2").ensure_idempotent(state="stopped", force=True, timeout=1)
     cluster.run("h2", "kvm_migrate", name="db01", destination="h3")
     check_state(cluster, "stopped", "h3")
+    assert "is stopped on h3; remove it on that host" in error_of(cluster, "h1", "kvm_ha", vm="db01", state="absent")
+    assert cluster.run("h1", "kvm_fleet", vms=[{"name": "db01"}], must_exist=["db01"])["vms"][0]["state"] == "moved"
     on(cluster, "h3").ensure_idempotent(state="running")
     check_state(cluster, "running", "h3")
 
@@ -123,11 +125,15 @@ def test_changes_and_snapshots_follow_the_vm(cluster: Cluster) -> None:
 
 
 def test_refused_changes(cluster: Cluster) -> None:
-    on(cluster, "h1").ensure(**BLANK, state="running", ha={**HA, "avoid": ["h3"]})
+    on(cluster, "h1").ensure(**BLANK, kernel="/bin/sh")
+    cluster.run("h1", "kvm_snapshot", vm="db01", name="local")
+    on(cluster, "h1").ensure(kernel="", state="running", ha={**HA, "avoid": ["h3"]})
     cluster.run("h1", "kvm_pool", name="local", target="/srv/local")
     local = {"name": "data", "size": "1MiB", "pool": "local"}
     cases: list[tuple[str, dict[str, Any], str]] = [
         ("kvm_vm", {"name": "db01", "disks": [*BLANK["disks"], local]}, "not on shared storage"),
+        ("kvm_vm", {"name": "db01", "kernel": "/bin/sh"}, "needs /bin/sh, which is not on shared storage"),
+        ("kvm_snapshot", {"vm": "db01", "name": "local", "state": "reverted"}, "needs /bin/sh"),
         ("kvm_vm", {"name": "db01", "autostart": True}, "remove autostart"),
         ("kvm_vm", {"name": "db01", "state": "saved"}, "cannot have saved memory"),
         ("kvm_vm", {"name": "db01", "memory_max": "900GiB"}, "would have no host for 'db01'"),
@@ -165,8 +171,11 @@ def test_the_next_run_releases_the_vm_of_a_killed_one(cluster: Cluster) -> None:
 
 
 def test_maintenance_of_a_host_with_a_reboot(cluster: Cluster) -> None:
-    cluster.create("db01", "h3", wait_for="agent")
-    on(cluster, "h3", "web01").ensure(**BLANK, ha=HA)
+    """The cluster migrates db01, because it has an affinity. kvm_migrate moves the others."""
+    cluster.create("db01", "h3", {"keep_apart": ["db02"]}, wait_for="agent")
+    cluster.run(
+        "h3", "kvm_fleet", vms=[{"name": "web01"}, {"name": "web02", "state": "running"}], defaults={**BLANK, "ha": HA}
+    )
     run_in_guest(on(cluster, "h3"), "touch /dev/alive")
     cluster.play("evacuate", {"kvm_maintenance_host": "h3"})
     assert cluster.shell("h3", "virsh list --all --name") == ""
@@ -179,6 +188,7 @@ def test_maintenance_of_a_host_with_a_reboot(cluster: Cluster) -> None:
     cluster.play("evacuate", {"kvm_maintenance_host": "h3", "kvm_maintenance_state": "active"})
     check_state(cluster, "running", "h3")
     check_state(cluster, "stopped", "h3", "web01")
+    check_state(cluster, "running", "h3", "web02")
     assert run_in_guest(on(cluster, "h3"), "ls /dev/alive").strip() == "/dev/alive"
 
 
@@ -225,6 +235,9 @@ def test_start_order_priority_and_maintenance(cluster: Cluster) -> None:
     for host, memory in (("h1", 40), ("h2", 0), ("h3", 0)):
         cluster.shell("h1", f"crm_attribute --node {host} --utilization --name hv_memory --update {memory}")
     eventually(lambda: [cluster.running_on(name) for name in NAMES] == [[], [], ["h1"]])
+    cluster.wait_until_healthy()
+    host = info(cluster)["vms"]["db01"]["host"]
+    assert "would have no host for 'db01'" in error_of(cluster, host, "kvm_vm", name="db01", state="running")
     cluster.play("ha")
     cluster.wait_until_healthy()
 
@@ -247,6 +260,7 @@ def test_firmware_variables_and_tpm_state_follow_the_vm(cluster: Cluster) -> Non
     assert state_digests(on(cluster, "h2")) == digests
     cluster.run("h2", "kvm_ha", vm="db01", state="running")
     check_state(cluster, "running", "h2")
+    assert cluster.shell("h1", "find /var/lib/libvirt -name 'db01*.fd' -o -name '*.permall'") == ""
 
 
 @pytest.mark.soak
@@ -263,3 +277,17 @@ def test_host_is_lost_while_it_changes_a_vm(cluster: Cluster) -> None:
     cluster.shell("h1", "systemctl enable --now corosync pacemaker")
     cluster.wait_until_healthy()
     check_state(cluster, "running", host)
+
+
+@pytest.mark.soak
+def test_a_held_vm_that_has_left_its_host_is_not_started_again(cluster: Cluster) -> None:
+    """This is the state after a task that was killed just after its migration."""
+    interrupt_shutdown(cluster)
+    uuid = cluster.shell("h1", "virsh domuuid db01")
+    cluster.shell("h1", "virsh migrate --live --persistent --undefinesource db01 qemu+ssh://h2/system")
+    cluster.shell("h1", f"/usr/lib/ocf/resource.d/kvmops/VirtualDomain save {uuid} h2")
+    process = cluster.processes()["db01"]
+    assert "run kvm_ha with 'maintenance: false' here" in error_of(cluster, "h1", "kvm_vm", name="db01", state="absent")
+    cluster.run("h1", "kvm_ha", vm="db01", maintenance=False)
+    check_state(cluster, "running", "h2")
+    assert cluster.processes()["db01"] == process

@@ -91,7 +91,15 @@ def device_problems(host: Hypervisor, xml: Any) -> Iterator[str]:
         with suppress(OSError):  # the image is on a server, or will be created
             backing = set(links_of(host, image.path, image.format)) - images
             images, pending = images | backing, [*pending, *backing]
-    yield from storage_problems(host, sorted(image.path for image in images), xml.xpath("devices/disk/source/@pool"))
+    files = xml.xpath("os/kernel/text() | os/initrd/text() | os/dtb/text() | sysinfo/entry/@file")
+    paths = sorted([*files, *(image.path for image in images)])
+    yield from storage_problems(host, paths, xml.xpath("devices/disk/source/@pool"))
+
+
+def live_problems(host: Hypervisor, domain: Any) -> Iterator[str]:
+    """Check a running domain, which may have devices that are no longer in its configuration."""
+    if domain is not None and domain.isActive():
+        yield from device_problems(host, parse_xml(domain.XMLDesc(0)))
 
 
 def storage_problems(host: Hypervisor, paths: Iterable[str], pools: Iterable[str]) -> Iterator[str]:

@@ -20,7 +20,7 @@ from .cib import child, set_values, values_of
 LISTS = ("prefer", "avoid", "start_after", "keep_with", "keep_apart")
 _PRIMITIVES = "resources/primitive[@provider='kvmops'][@type='VirtualDomain']"
 _HOLD, _CONSTRAINT = "kvmops-hold.", "kvmops-vm."
-# Scores. A preference never moves a running VM, but an affinity does.
+# Scores. A preference never moves a running VM, but an affinity does if the VM can be migrated.
 _PREFER, _STICKINESS, _AFFINITY = 100, 10_000, 100_000
 # Seconds that the agent needs in addition to the shutdown of the guest.
 _STOP_RESERVE = 90
@@ -120,7 +120,7 @@ def _new_primitive(configuration: Any, vm: ClusterVm) -> Any:
     primitive = etree.SubElement(configuration.find("resources"), "primitive", agent, id=resource_id(vm.name))
     set_values(child(primitive, "instance_attributes", f"kvmops-id.{vm.uuid}"), {"vm": vm.name, "uuid": vm.uuid})
     meta = child(primitive, "meta_attributes", f"kvmops-meta.{vm.uuid}")
-    set_values(meta, {"resource-stickiness": _STICKINESS, "failure-timeout": "300s"})
+    set_values(meta, {"failure-timeout": "300s"})
     return primitive
 
 
@@ -129,6 +129,7 @@ def _write_vm(primitive: Any, vm: ClusterVm) -> None:
         "target-role": "Started" if vm.state == "running" else "Stopped",
         "priority": vm.priority,
         "allow-migrate": vm.migrate,
+        "resource-stickiness": _STICKINESS if vm.migrate else "INFINITY",
         "migration-threshold": vm.max_restarts + 1,
         "maintenance": vm.maintenance or None,
         **{f"kvmops-{name}": " ".join(getattr(vm, name)) or None for name in LISTS},

@@ -23,13 +23,13 @@ from .._core.plan import Outcome, Plan, Resource, Spec, errors_of
 from .._core.xml import parse_xml
 from .._domain_xml.metadata import read_metadata
 from .._storage.state import refresh_active_pools
-from .checks import device_problems, move_problems, refuse, storage_problems
+from .checks import device_problems, live_problems, move_problems, refuse, storage_problems
 from .cib import edit_cib
-from .definition import ClusterVm, resource_id, write_vms
+from .definition import ClusterVm, write_vms
 from .member import Member, run_agent
 from .operation import Operation
 from .plan import Cluster, UpdateResource, commit, memory_of
-from .state import Status, current_status, wait_until_idle
+from .state import Status, current_status, probe, wait_until_idle
 
 _INACTIVE = 2  # VIR_DOMAIN_XML_INACTIVE
 _SECONDS = 900
@@ -114,8 +114,11 @@ class Coordinator(Generic[Spec]):
         name = self._inner.name(spec)
         if has_changes and self._cluster.status.state_of(name) == "pending":
             raise KvmError(f"VM '{name}' is being started, stopped, or moved by the cluster; run the task again.")
+        if vm and vm.held_by and not operation.destination and self._host_of(replace(vm, held_by="")) != self._node:
+            refuse(name, ["has left this host during an interrupted task; run kvm_ha with 'maintenance: false' here"])
+        starts = has_changes and operation.state == "running" and not self._is_active(name)
         desired = None if operation.enabled is False else self._desired(name, vm, operation)
-        update = self._cluster.plan_update(name, desired, operation.options)
+        update = self._cluster.plan_update(name, desired, operation.options, starts)
         destination = self._destination(vm, operation, has_changes) if vm and operation.destination else ""
         held = vm if vm and (has_changes or vm.held_by) else None
         return Job(spec, operation, update, held, self._is_active(name), destination)
@@ -124,9 +127,11 @@ class Coordinator(Generic[Spec]):
         """Return a VM after the operation. Raise ValidationError if other hosts could not start it."""
         host, xml, domain = self._host, operation.xml, self._host.domain(name)
         if vm and domain is None and not operation.destination:
-            refuse(name, ["has lost its definition; start it with kvm_ha, or remove it with 'state: absent'"])
+            advice = "run the interrupted migration or deletion again" if vm.held_by else "start it with kvm_ha"
+            refuse(name, [f"is no longer defined on this host; {advice}"])
         if xml is None and vm is None and domain is not None:
             xml = parse_xml(domain.XMLDesc(_INACTIVE))
+            refuse(name, live_problems(host, domain))
         devices = () if xml is None else device_problems(host, xml)
         refuse(name, [*operation.problems, *devices, *storage_problems(host, operation.images, operation.pools)])
         # The UUID is replaced when the VM exists.
@@ -220,10 +225,7 @@ class Coordinator(Generic[Spec]):
             if self._jobs[update.name].held
             and status.hosts_of(update.name) != ([self._node] if self._is_active(update.name) else [])
         ]
-        for name in outdated:
-            host.run(["crm_resource", "--refresh", "--resource", resource_id(name)])
-        if outdated:
-            wait_until_idle(host, _SECONDS)
+        probe(host, outdated, _SECONDS)
         commit(host, updates)
         return wait_until_idle(host, _SECONDS)
 

@@ -110,24 +110,30 @@ class Cluster:
                 "create; change it with pcs, or remove the resource, define the VM, and add it with kvm_ha."
             )
 
-    def plan_update(self, name: str, desired: ClusterVm | None, options: Mapping[str, Any]) -> UpdateResource:
-        """Return the change from the current state of a VM. Raise ValidationError if the cluster cannot follow it."""
+    def plan_update(
+        self, name: str, desired: ClusterVm | None, options: Mapping[str, Any], starts: bool = False
+    ) -> UpdateResource:
+        """Return the change from the current state of a VM. Raise ValidationError if the cluster cannot follow it.
+
+        `starts` is set if the module starts the VM, which the cluster may have stopped for lack of memory.
+        """
         update = UpdateResource(name, self.vms.get(name), desired and replace(desired, **options))
-        if update.values == {}:
+        if update.values == {} and not starts:
             return update
         refuse(name, node_problems(update.values or {}, self.status.nodes))
         cib = copy.deepcopy(self._planned)
         if update.after:
             refuse(name, option_problems(update.after, read_vms(cib.find("configuration"))))
         write_vms(cib.find("configuration"), {name: update.values})
-        self._check_capacity(update, cib)
+        self._check_capacity(update, cib, starts or not (update.before and update.before.state == "running"))
         self._planned = cib
         return update
 
-    def _check_capacity(self, update: UpdateResource, cib: Any) -> None:
+    def _check_capacity(self, update: UpdateResource, cib: Any, starts: bool) -> None:
         """Raise ValidationError if the cluster would stop a VM, or not start this one."""
         before, after = self._simulated or simulate(self.host, self._planned), simulate(self.host, cib)
-        starts = not (update.before and update.before.state == "running") and not self.status.reasons(update.name)
+        # Failures exclude hosts, but are forgotten with the start.
+        starts = starts and not self.status.reasons(update.name)
         homeless = [
             f"'{name}'"
             for name, vm in read_vms(cib.find("configuration")).items()

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""VMs in the cluster as a resource for `converge`. Only adding a VM requires that it is on this host."""
+"""VMs in the cluster as a resource for `converge`."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from .._core.locks import lock_objects
 from .._core.plan import Change, Outcome, Plan, Resource, converge, errors_of
 from .._core.xml import parse_xml
 from .._domain_xml.metadata import read_metadata
-from .checks import device_problems, refuse
+from .checks import device_problems, live_problems, refuse
 from .definition import ClusterVm, resource_id
 from .member import Member, not_a_member, read_member
 from .plan import Cluster, UpdateResource, assumed_update, commit, memory_of
 from .spec import HaSpec
-from .state import cluster_facts, wait_until_idle
+from .state import cluster_facts, probe, wait_until_idle
 
 _INACTIVE = 2  # VIR_DOMAIN_XML_INACTIVE
 _POWER_STATES = ("running", "stopped")
@@ -58,7 +58,7 @@ def _new_vm(cluster: Cluster, name: str) -> ClusterVm | None:
         or record.get("installation")
         or record.get("migration"),
     }
-    refuse(name, [*filter(reasons.get, reasons), *device_problems(host, xml)])
+    refuse(name, [*filter(reasons.get, reasons), *device_problems(host, xml), *live_problems(host, domain)])
     return ClusterVm(name, domain.UUIDString(), "running" if domain.isActive() else "stopped", memory_of(xml))
 
 
@@ -66,7 +66,10 @@ def _unheld(cluster: Cluster, vm: ClusterVm, spec: HaSpec) -> ClusterVm:
     """Return a VM that no module changes. If its host has failed during a change, only the user can decide this."""
     if not vm.held_by:
         return vm
-    if spec.options.get("maintenance") is False and not cluster.status.nodes.get(vm.held_by, {}).get("online"):
+    is_lost = not cluster.status.nodes.get(vm.held_by, {}).get("online")
+    # On this host, the lock of the VM excludes a running task.
+    has_left = vm.held_by == cluster.member.node != cluster.member.host_of(vm.uuid)
+    if spec.options.get("maintenance") is False and (is_lost or has_left):
         return replace(vm, held_by="")
     raise ValidationError(
         f"VM '{vm.name}' is being changed on {vm.held_by}; wait for that task, or run it again if it was interrupted. "
@@ -74,11 +77,20 @@ def _unheld(cluster: Cluster, vm: ClusterVm, spec: HaSpec) -> ClusterVm:
     )
 
 
+def _removal(cluster: Cluster, vm: ClusterVm) -> UpdateResource:
+    """Return the removal of a VM from the cluster. Raise ValidationError if its record may be its only definition."""
+    node = cluster.member.host_of(vm.uuid)
+    is_here = node == cluster.member.node and cluster.host.domain(vm.name) is not None
+    if not (is_here or (cluster.status.hosts_of(vm.name) == [node] and cluster.status.takes_vms(node))):
+        refuse(vm.name, [f"is stopped on {node}; remove it on that host, or if it is lost there, start it first"])
+    return cluster.plan_update(vm.name, None, {})
+
+
 def _plan(cluster: Cluster, _host: Hypervisor, spec: HaSpec) -> Plan:
     plan, current = Plan(spec.name), cluster.vms.get(spec.name)
     vm = current and _unheld(cluster, current, spec)
     if spec.state == "absent":
-        return Plan(spec.name, [cluster.plan_update(spec.name, None, {})] if vm else [])
+        return Plan(spec.name, [_removal(cluster, vm)] if vm else [])
     vm = vm or _new_vm(cluster, spec.name)
     if vm is None:
         return Plan(spec.name, [assumed_update(spec)])
@@ -106,8 +118,11 @@ def _committing(host: Hypervisor, timeout: int, outcomes: Sequence[Outcome]) -> 
     yield
     prepared = [outcome for outcome in outcomes if not outcome.error]
     changes = [change for outcome in prepared for change in outcome.plan.changes]
+    updates = [change for change in changes if isinstance(change, UpdateResource)]
     with errors_of(prepared):
-        commit(host, [change for change in changes if isinstance(change, UpdateResource)])
+        # An interrupted task may have migrated a held VM.
+        probe(host, [update.name for update in updates if update.before and update.before.held_by], timeout)
+        commit(host, updates)
         wait_until_idle(host, timeout)
 
 

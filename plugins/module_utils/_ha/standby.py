@@ -66,7 +66,7 @@ def _check(host: Hypervisor, change: SetStandby) -> list[str]:
     stranded = [f"'{name}'" for name in names if after.hosts_of(name) in ([], [change.node])]
     if stranded:
         raise ValidationError(
-            f"Without {change.node}, the cluster has no host for {', '.join(stranded)}, so nothing was changed; check "
+            f"Without {change.node}, the cluster has no host for {', '.join(stranded)}; check "
             "the options avoid and maintenance, and the memory of the other hosts, or stop these VMs."
         )
     return names

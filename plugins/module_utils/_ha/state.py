@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 import time
+from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -97,6 +98,14 @@ def wait_until_idle(host: Hypervisor, timeout: int) -> Status:
         return current_status(host) if "S_IDLE" in "".join(output) else None
 
     return wait_for(poll, timeout, "The cluster did not complete its actions (see 'pcs status')", sleep=sleep)
+
+
+def probe(host: Hypervisor, vms: Sequence[str], timeout: int) -> None:
+    """Let Pacemaker detect again on which hosts VMs run."""
+    for name in vms:
+        host.run(["crm_resource", "--refresh", "--resource", resource_id(name)])
+    if vms:
+        wait_until_idle(host, timeout)
 
 
 def last_known_cib(host: Hypervisor) -> Any:

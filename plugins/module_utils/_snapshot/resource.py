@@ -17,7 +17,7 @@ from .._core.locks import lock_objects
 from .._core.plan import Outcome, Resource, converge, errors_of
 from .._ha.operation import Operation, with_cluster
 from .._storage.state import refresh
-from .._vm.snapshots import snapshot_facts
+from .._vm.snapshots import read_snapshots, snapshot_facts
 from .create import pauses, stale_pools
 from .plan import SnapshotPlanner
 from .spec import FROZEN, REVERTED, SnapshotSpec
@@ -34,6 +34,12 @@ def _facts(host: Hypervisor, spec: SnapshotSpec) -> dict[str, Any]:
     return {"name": spec.vm, "snapshots": snapshots, **pause}
 
 
+def _operation(host: Hypervisor, spec: SnapshotSpec) -> Operation:
+    snapshots = read_snapshots(host.domain(spec.vm)) if spec.state == REVERTED else []
+    xml = next((snapshot.domain for snapshot in snapshots if snapshot.name == spec.name), None)
+    return Operation(may_stop=spec.state == REVERTED, xml=xml)
+
+
 def converge_snapshots(
     host: Hypervisor, specs: Sequence[SnapshotSpec], now: datetime, dry_run: bool, parallel: int, consistent: bool
 ) -> list[Outcome]:
@@ -48,7 +54,7 @@ def converge_snapshots(
     with lock_objects(host.uri, names, _LOCK_SECONDS):
         guarded = resource
         if any(spec.state != FROZEN for spec in specs):
-            guarded = with_cluster(host, resource, lambda spec, _plan: Operation(may_stop=spec.state == REVERTED))
+            guarded = with_cluster(host, resource, lambda spec, _plan: _operation(host, spec))
 
         @contextmanager
         def frozen(outcomes: Sequence[Outcome]) -> Iterator[None]:

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -20,13 +19,16 @@ from .state import config_of
 _STATES = {"running": "running", "paused": "running", "restarted": "running", "stopped": "stopped", "absent": "stopped"}
 
 
-def with_ha(host: Hypervisor, resource: Resource[VmSpec], turn: Sequence[int] | None) -> Resource[VmSpec]:
-    """Return the resource for VMs, with the steps for the cluster."""
+def with_ha(host: Hypervisor, resource: Resource[VmSpec], skip_moved: bool) -> Resource[VmSpec]:
+    """Return the resource for VMs, with the steps for the cluster.
+
+    With `skip_moved`, a VM that the cluster has moved to another host does not stop the changes of other VMs.
+    """
 
     def elsewhere(spec: VmSpec) -> Plan | None:
-        """Skip a VM that the cluster has moved after its turn."""
         facts = {"name": spec.name, "state": "moved", "status": {}}
-        return Plan(spec.name, facts=facts) if turn and resource.order(spec) != tuple(turn) else None
+        warning = "skipped, because the cluster has it on another host; run the play again if it has changes."
+        return Plan(spec.name, warnings=[warning], facts=facts) if skip_moved else None
 
     def plan_without_cluster(_host: Hypervisor, spec: VmSpec) -> Plan:
         plan = resource.plan(host, spec)
@@ -40,6 +42,16 @@ def with_ha(host: Hypervisor, resource: Resource[VmSpec], turn: Sequence[int] | 
     if read_member(host) is None:
         return replace(resource, plan=plan_without_cluster)
     return with_cluster(host, resource, partial(_operation, host), elsewhere)
+
+
+def is_in_cluster(host: Hypervisor, name: str) -> bool:
+    """Return whether the cluster of this host manages a VM."""
+    if read_member(host) is None:
+        return False
+    from .._ha.definition import read_vms
+    from .._ha.state import last_known_cib
+
+    return name in read_vms(last_known_cib(host).find("configuration"))
 
 
 def _enabled(spec: VmSpec) -> bool | None:

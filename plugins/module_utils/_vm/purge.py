@@ -11,6 +11,7 @@ from typing import Any
 from .._core.errors import ValidationError
 from .._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from .._libvirt.domain_status import DomainStatus, all_statuses
+from .ha import is_in_cluster
 from .migrated import ignore_records
 from .spec import VmSpec
 from .state import read_domain
@@ -46,6 +47,7 @@ def check_moved(host: Hypervisor, specs: Sequence[VmSpec], must_exist: Collectio
         f"'{spec.name}'"
         for spec in specs
         if spec.state != "absent" and spec.name in must_exist and spec.name not in statuses
+        if not is_in_cluster(host, spec.name)
     ]
     if moved:
         raise ValidationError(

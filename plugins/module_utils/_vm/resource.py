@@ -96,6 +96,7 @@ def converge_vms(
     parallel: int = 1,
     brief: bool = False,
     turn: Sequence[int] | None = None,
+    skip_moved: bool = False,
 ) -> list[Outcome]:
     """Bring VMs to their desired state, and return an outcome for each.
 
@@ -106,7 +107,7 @@ def converge_vms(
     host.mac_owners = {**{nic["mac"]: vm for nic, vm in nics if "mac" in nic}, **host.mac_owners}
     names = [] if dry_run else [spec.name for spec in specs]
     with lock_objects(host.uri, names, max((spec.timeout for spec in specs), default=0)):
-        resource = with_ha(host, vm_resource(brief), turn)
+        resource = with_ha(host, vm_resource(brief), skip_moved)
         return converge(host, resource, specs, dry_run, parallel, tuple(turn) if turn else None)
 
 
