@@ -10,10 +10,10 @@
         ha_watchdog_state: absent
 
     - name: Check that the cluster has stopped
-      ansible.builtin.command: systemctl is-active corosync pacemaker
+      ansible.builtin.command: pidof corosync pacemakerd
       changed_when: false
-      register: units
-      failed_when: units.stdout_lines != ['inactive', 'inactive']
+      register: daemons
+      failed_when: daemons.rc != 1
 
     - name: Undefine the pool
       kvmops.datacenter.kvm_pool:

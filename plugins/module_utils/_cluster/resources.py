@@ -67,7 +67,8 @@ class RemoveNode(Change):
         # See https://github.com/ClusterLabs/pacemaker/pull/3171.
         for _attempt in range(_REMOVAL_ATTEMPTS):
             host.run(["chrt", "--idle", "0", "crm_node", "--force", "--remove", self.node])
-            if self.node not in host.run(["crm_node", "--list"]).split():
+            listed = host.run(["crm_node", "--list"]).split()
+            if listed and self.node not in listed:
                 return
         raise KvmError(f"Pacemaker still lists it; repeat 'crm_node --force --remove {self.node}' until it is gone.")
 
