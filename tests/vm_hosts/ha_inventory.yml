@@ -12,6 +12,7 @@ kvm_hosts:
     lab_name: "{{ lookup('ansible.builtin.env', 'KVMOPS_LAB_NAME', default='kvmops') }}"
     ansible_user: root
     ansible_timeout: 60
+    ansible_ssh_args: -o ControlMaster=auto -o ControlPersist=900 -o ServerAliveInterval=15
     ansible_python_interpreter: /usr/bin/python3
     ansible_ssh_common_args: -F /run/{{ lab_name }}-lab/ssh_config
     kvm_allow_emulation: true

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Observe hosts that reset themselves. A shared SSH connection would hang, so each command has its own."""
+"""Observe hosts that reset themselves."""
 
 from __future__ import annotations
 
@@ -10,9 +10,11 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from tests.integration.support.lab import SSH
+from tests.integration.support.lab import NAME, SSH
 
-_OPTIONS = ("-oControlPath=none", "-oConnectTimeout=60", "-oServerAliveInterval=15")
+# A login takes seconds, so connections are shared. They end if the host does not answer.
+_SHARED = ("-oControlMaster=auto", "-oControlPersist=900", f"-oControlPath=/run/{NAME}-lab/resets-%C")
+_OPTIONS = (*_SHARED, "-oConnectTimeout=60", "-oServerAliveInterval=15")
 
 
 def on(host: str, script: str, check: bool = True) -> str:

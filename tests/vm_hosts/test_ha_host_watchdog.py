@@ -21,9 +21,8 @@ DISK = "/dev/disk/by-id/t-sbd"
 STOP_SYSTEMD = "python3 -c 'import ctypes, time; ctypes.CDLL(None).ptrace(16, 1, 0, 0); time.sleep(3600)'"
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def modules() -> Modules:
-    """New connections, because hosts are reset."""
     return Modules(INVENTORY)
 
 
@@ -83,9 +82,10 @@ def test_softdog_with_nowayout_is_not_released(modules: Modules) -> None:
     on(HOST, "sed -i /nowayout/d /etc/modprobe.d/t-softdog.conf")
 
 
-def test_a_hung_host_is_reset_and_loads_the_blacklisted_driver(modules: Modules) -> None:
+def test_a_hung_host_is_reset_and_loads_the_blacklisted_driver() -> None:
     with is_reset(HOST):
         on(HOST, f"setsid -f {STOP_SYSTEMD} >/dev/null 2>&1")
     eventually(lambda: running_watchdogs(HOST) == ["Software Watchdog 60"])
+    modules = Modules(INVENTORY)
     assert assert_success(modules(HOST, MODULE, device="softdog"))["plan"] == []
     configure(modules, device="none")

@@ -13,8 +13,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kvmlab import settings
 
+from kvmlab import settings
 from tests.integration.playbooks.running import Run, run_playbook
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import NAME, Lab
@@ -30,7 +30,10 @@ DISK = f"/dev/disk/by-path/ip-{PORTAL}-iscsi-{IQN}-lun-1"
 QEMU = f"pgrep -f 'guest=[t]{VM[1:]},' || true"
 PROPERTY = "crm_attribute --query --quiet --name stonith-watchdog-timeout --default none"
 # The hosts have no BMC and no repository, so ipmitool is an empty package. The timer would keep an emulated CPU busy.
+# With more virtual CPUs than the machine has cores, the hosts spend most of their time waiting for locks.
 PREPARE = f"""
+echo 0 > /sys/devices/system/cpu/cpu1/online
+sed -i 's/quiet/quiet nr_cpus=1/' /etc/default/grub
 mkdir -p /tmp/ipmitool/DEBIAN /etc/systemd/system/kvmops-ha-cleanup.timer.d
 printf 'Package: ipmitool\\nVersion: 1\\nArchitecture: all\\nMaintainer: lab\\nDescription: empty\\n' \\
     > /tmp/ipmitool/DEBIAN/control
