@@ -59,7 +59,7 @@ def test_changes_do_not_reset_the_host(modules: Modules) -> None:
                 "<disk type='block'><source dev='/dev/vdc'/><target dev='vda'/></disk></devices></domain>\""
                 " | virsh define /dev/stdin"
             ),
-            "'t-sbd'",
+            "is used by t-sbd",
         ),
     ],
     ids=["file-system", "mounted", "data", "other-cluster", "other-timeouts", "disk-of-a-vm"],

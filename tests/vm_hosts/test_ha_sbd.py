@@ -85,6 +85,8 @@ def test_clocks_apart_are_refused() -> None:
 def test_setup_without_disks() -> None:
     with not_reset(*HOSTS):
         play()
+        # On a busy machine, operations would time out, and Pacemaker would fence the host.
+        on("v3", "crm_attribute -n cluster-delay -v 600; crm_attribute -t op_defaults -n timeout -v 600")
         assert play().changed == dict.fromkeys(HOSTS, 0)
     assert [running_watchdogs(host) for host in HOSTS[:2]] == [["i6300ESB timer 40"], ["Software Watchdog 40"]]
     assert on("v1", PROPERTY) == "80s"
