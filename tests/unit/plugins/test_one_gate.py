@@ -84,6 +84,7 @@ ALLOWED: dict[str, set[str]] = {
     "functions that are only called inside `with unused(...)`, or for a directory": {
         "module_utils/_pool/changes.py:_build build",
         "module_utils/_volume/wiping.py:overwrite open",
+        "module_utils/_watchdog/disks.py:plan_disks qemu-img create",
     },
     "an option with the name of a method": {
         "module_utils/_volume/plan.py:_plan_delete wipe",
