@@ -161,6 +161,8 @@ def _properties(configuration: Any, layout: Layout) -> dict[str, object]:
         "stonith-timeout": f"{math.ceil(layout.timeouts.fencing)}s",
         "placement-strategy": settings["placement"],
         "migration-limit": 2,
+        # On a host with busy guests, Pacemaker would start the VMs of a failed host one by one.
+        "load-threshold": "0%",
         **sbd_properties(configuration, layout),
         **({} if settings["maintenance"] is None else {"maintenance-mode": settings["maintenance"]}),
     }
