@@ -6,16 +6,17 @@
   any_errors_fatal: true
   tasks:
     - name: Check the cluster and its fence devices
-      kvmops.datacenter.kvm_ha_drill: &drill
+      kvmops.datacenter.kvm_ha_drill:
         phase: prepare
-        failure: "{{ kvm_drill_failure | default(omit) }}"
-        vm: "{{ kvm_drill_vm | default(omit, true) }}"
-        host: "{{ kvm_drill_host | default(omit, true) }}"
-        interfaces: "{{ [kvm_drill_interfaces | default([])] | flatten | join(',') | split(',') | map('trim') | select }}"
-        duration: "{{ kvm_drill_duration | default(omit) }}"
-        windows: "{{ kvm_drill_windows | default(omit) }}"
-        force: "{{ kvm_drill_force | default(omit) }}"
-        timeout: "{{ kvm_drill_timeout | default(omit) }}"
+        <<: &drill
+          failure: "{{ kvm_drill_failure | default(omit) }}"
+          vm: "{{ kvm_drill_vm | default(omit, true) }}"
+          host: "{{ kvm_drill_host | default(omit, true) }}"
+          interfaces: "{{ [kvm_drill_interfaces | default([])] | flatten | join(',') | split(',') | map('trim') | select }}"
+          duration: "{{ kvm_drill_duration | default(omit) }}"
+          windows: "{{ kvm_drill_windows | default(omit) }}"
+          force: "{{ kvm_drill_force | default(omit) }}"
+          timeout: "{{ kvm_drill_timeout | default(omit) }}"
         uri: "{{ kvm_uri | default(omit) }}"
       register: __drill_prepared
 

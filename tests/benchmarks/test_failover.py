@@ -10,12 +10,15 @@ from __future__ import annotations
 
 import os
 import statistics
+import subprocess
 from collections.abc import Iterator
+from typing import Any
 
 import pytest
 
+from kvmlab.guests_tiny import CMDLINE
 from tests.benchmarks.support import Table
-from tests.ha.support import Cluster, DirectLab, eventually
+from tests.ha.support import SETTINGS, Cluster, DirectLab, eventually
 from tests.integration.support.lab import Lab
 from tests.onboarding.support import run_lab
 
@@ -37,8 +40,15 @@ def cluster(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Clus
     run_lab("reset")
     created = Cluster(DirectLab(), tmp_path_factory.mktemp("failover"), kvm_ha_timeouts={})
     created.set_up(storage_seconds=2)
+    # Under emulation, a boot loader takes a long time to read the kernel.
+    boot: dict[str, Any] = {"kernel": "/srv/shared/tiny.vmlinuz", "initrd": "/srv/shared/tiny.initrd"}
+    for path in boot.values():
+        content = (SETTINGS.cache / "guests" / os.path.basename(path)).read_bytes()
+        subprocess.run(created.lab.ssh("h1", "sh", "-c", f"cat > {path}"), input=content, check=True)
+    disks = [{"name": "root", "cache": "none", "error_policy": "stop"}]
     for name, host in HOMES.items():
-        created.create(name, host, disks=[{"name": "root", "cache": "none", "error_policy": "stop"}])
+        created.create(name, host, disks=disks, cmdline=CMDLINE, **boot)
+    for name in HOMES:
         created.in_guest(name, "sync")
     yield created
     run_lab("reset")
