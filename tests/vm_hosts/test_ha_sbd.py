@@ -89,7 +89,7 @@ def test_setup_without_disks() -> None:
         on("v3", "crm_attribute -n cluster-delay -v 600; crm_attribute -t op_defaults -n timeout -v 600")
         assert play().changed == dict.fromkeys(HOSTS, 0)
     assert [running_watchdogs(host) for host in HOSTS[:2]] == [["i6300ESB timer 40"], ["Software Watchdog 40"]]
-    assert on("v1", PROPERTY) == "80s"
+    assert on("v1", PROPERTY) == "120s"
 
 
 def test_a_vm_runs_in_the_cluster() -> None:

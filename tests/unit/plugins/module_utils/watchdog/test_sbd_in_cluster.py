@@ -41,11 +41,11 @@ def planned(layout: Layout, before: Layout | None = None) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("profile", "requested", "nodes", "waits_for_vote", "expected"),
     [
-        ("cautious", {}, 2, False, (20, 40, 60)),
-        ("cautious", {}, 7, False, (20, 40, 60)),
-        ("cautious", {}, 8, False, (30, 60, 77)),
-        ("fast", {}, 3, False, (10, 20, 60)),
-        ("fast", {}, 2, True, (40, 80, 101)),
+        ("cautious", {}, 2, False, (20, 60, 77)),
+        ("cautious", {}, 7, False, (20, 60, 77)),
+        ("cautious", {}, 8, False, (30, 90, 113)),
+        ("fast", {}, 3, False, (10, 30, 60)),
+        ("fast", {}, 2, True, (40, 120, 149)),
         ("fast", {"watchdog": 7.5, "msgwait": 100}, 3, False, (8, 100, 125)),
     ],
 )
@@ -58,7 +58,7 @@ def test_timeouts(
 
 @pytest.mark.parametrize(
     ("name", "value", "waits_for_vote"),
-    [("watchdog", 13, False), ("watchdog", 34, True), ("msgwait", 39, False), ("fencing", 52, False)],
+    [("watchdog", 13, False), ("watchdog", 34, True), ("msgwait", 39, False), ("fencing", 76, False)],
 )
 def test_contradictory_timeouts(name: str, value: int, waits_for_vote: bool) -> None:
     compute_timeouts("cautious", {name: value + 1}, 3, sbd=True, waits_for_vote=waits_for_vote)
@@ -87,7 +87,7 @@ def test_self_fencing_is_removed(options: dict[str, Any], level: str | None) -> 
 def test_self_fencing_is_only_turned_on_with_all_hosts() -> None:
     complete = layout_of("abc")
     partial = replace(layout_of("ab"), config=complete.config)
-    assert planned(complete)["property stonith-watchdog-timeout"] == "40s"
+    assert planned(complete)["property stonith-watchdog-timeout"] == "60s"
     assert planned(partial, before=complete) == {}
     with pytest.raises(ValidationError, match="before c runs it"):
         planned(partial)
