@@ -61,7 +61,9 @@ def compute_timeouts(
     default = 10 * math.ceil((pause + 5) / 10) if sbd else 60
     watchdog = math.ceil(choose("watchdog", default, pause + 5, f"a host needs 5 s after {cause}"))
     # An overloaded host notices late that it has lost quorum, so the default is more than the usual minimum.
-    msgwait = math.ceil(choose("msgwait", 3 * watchdog if sbd else 0, 2 * watchdog, "a reset can take twice 'watchdog'"))
+    msgwait = math.ceil(
+        choose("msgwait", 3 * watchdog if sbd else 0, 2 * watchdog, "a reset can take twice 'watchdog'")
+    )
     needed, reason = (1.2 * msgwait, "sbd needs 1.2 times 'msgwait'") if sbd else (10, "a fence device needs 10 s")
     fencing = choose("fencing", 60, fence_delay + needed, f"{reason} after 'fence_delay'")
     return Timeouts(token, consensus, fence_delay, fencing, quorum_device, watchdog, msgwait)

@@ -18,7 +18,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from lxml import etree
 
 DISKS = ["/dev/disk/by-id/a"]
-BMC = {"host": "a", "agent": "fence_ipmilan", "options": {}, "secrets": None, "level": 1}
+BMC: dict[str, Any] = {"host": "a", "agent": "fence_ipmilan", "options": {}, "secrets": None, "level": 1}
 
 
 def layout_of(names: str, **options: Any) -> Layout:
