@@ -128,7 +128,7 @@ options:
     type: int
     default: 512
   hosts:
-    description: Reports of all hosts in this run, from O(phase=inspect) for O(phase=check), and from that afterwards.
+    description: Reports of all hosts in this run, from O(phase=inspect). After O(phase=check), with its additions.
     type: list
     elements: dict
     default: []
@@ -204,7 +204,7 @@ RETURN = r"""
 host:
   description:
     - With O(phase=inspect), the report of the host.
-    - With O(phase=check), also C(fence_tests), the name of the C(leader), and C(needs_key).
+    - With O(phase=check), additions to it, such as C(fence_tests), and the index of the C(leader) in O(hosts).
     - With O(phase=key), the secret C(key).
   returned: success
   type: dict

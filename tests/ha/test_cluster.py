@@ -40,7 +40,8 @@ def test_the_documented_cluster_is_unchanged_and_shows_no_secrets(cluster: Clust
 
 
 def test_hosts_without_working_fencing_are_refused(cluster: Cluster) -> None:
-    run = cluster.play("ha", devices(h1=[], h2=[{**fence_device("h2"), "secrets": {"password": "wrong"}}]), code=2)
+    """Ansible hides the wrong password in results, although it is also the name of a host."""
+    run = cluster.play("ha", devices(h1=[], h2=[{**fence_device("h2"), "secrets": {"password": "h3"}}]), code=2)
     assert is_unchanged(run)
     assert "h2: Fence device 1 (fence_ipmilan) does not work from h3" in run.failures()[0]
     assert "the VMs of h1, h2 cannot be restarted safely; set kvm_ha_fence_devices" in run.failures()[0]

@@ -9,6 +9,7 @@ import os
 import re
 import subprocess
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import combinations
 from typing import Any
 
 from .._core.errors import ValidationError
@@ -25,6 +26,7 @@ PREFIX = "kvmops-fence-"
 _DEFAULTS = {"fence_ipmilan": {"power_wait": 0}}
 # These agents succeed in a test, but cannot turn off a host.
 _HELPERS = ("fence_kdump", "fence_heuristics_ping")
+_BMCS = ("fence_ipmilan", "fence_redfish", "fence_ilo", "fence_idrac", "fence_imm")
 _SECRETS = {"password", "passwd", "snmp_priv_passwd", "hexadecimal_kg"}
 _IS_OFF = 2
 
@@ -51,6 +53,18 @@ def validate_device(device: Device) -> None:
             raise ValidationError(f"{label}: '{name}' is invalid; use one word as name, and one line as value.")
 
 
+def validate_targets(devices: Sequence[Device]) -> None:
+    """Raise ValidationError if two hosts have the same BMC or outlet. Its test would succeed for both."""
+    for first, second in combinations(devices, 2):
+        has_one_target = first["agent"].startswith(_BMCS) or {"plug", "port"} & set(first["options"])
+        is_same = first["agent"] == second["agent"] and parameters(first) == parameters(second)
+        if has_one_target and is_same and first["host"] != second["host"]:
+            raise ValidationError(
+                f"{first['host']} and {second['host']} have the same device {first['agent']}, so the wrong host would "
+                "be fenced; set its address or plug for each host."
+            )
+
+
 def tester_of(layout: Layout, target: str) -> str:
     """Return the host that tests the devices of a host: the next one, and if possible one that is online."""
     names = list(layout.members)
@@ -59,15 +73,17 @@ def tester_of(layout: Layout, target: str) -> str:
 
 
 def probe_devices(host: Hypervisor, layout: Layout, name: str, devices: Sequence[Device]) -> Iterator[dict[str, Any]]:
-    """Yield the results of the tests that are assigned to the host `name`."""
+    """Yield the results of the tests that are assigned to the host `name`. `host` is an index of the members."""
     for target in (member for member in layout.members if tester_of(layout, member) == name):
-        node, result = layout.nodes[target], {"host": target, "tester": name}
-        for number, device in enumerate((device for device in devices if device["host"] == target), 1):
+        node, result = layout.nodes[target], {"host": list(layout.members).index(target)}
+        own = [device for device in devices if device["host"] == target]
+        for number, device in enumerate(own, 1):
             label = f"{number} ({device['agent']})"
             error = call_agent(host, device, node, layout.timeouts.fencing)
             fences = device["agent"] not in _HELPERS
             yield {**result, "device": label, "level": device["level"], "error": error, "fences": fences}
-        for label in other_devices(host, node) if layout.members[name]["nodes"] else ():
+        # The levels of a host with devices of the collection contain no others.
+        for label in other_devices(host, node) if layout.members[name]["nodes"] and not own else ():
             error = "its monitor failed" if host.run_unchecked(["stonith_admin", "--query", label])[0] else ""
             yield {**result, "device": label, "level": label, "error": error, "fences": True}
 
@@ -92,8 +108,9 @@ def call_agent(host: Hypervisor, device: Device, node: str, timeout: float, acti
         return f"the agent has no option {', '.join(sorted(set(values) - set(known)))}"
     if "port" in known and not {"plug", "port"} & set(values):
         values["port"] = node
-    # Agents that block the access to storage report "off" until the cluster has started.
-    has_status = metadata.xpath("actions[not(action/@automatic='1')]/action[@name='status']")
+    if metadata.xpath("actions/action[@automatic='1']"):
+        return "it needs unfencing, so create it with 'pcs stonith create' instead"
+    has_status = metadata.xpath("actions/action[@name='status']")
     values["action"] = action or ("status" if has_status else "monitor")
     text = "".join(f"{name}={value}\n" for name, value in values.items())
     command = ["env", "PYTHONWARNINGS=ignore", program]
@@ -112,7 +129,11 @@ def call_agent(host: Hypervisor, device: Device, node: str, timeout: float, acti
 
 def fencing_problems(layout: Layout) -> tuple[list[str], list[str]]:
     """Return the messages for devices that failed, and for hosts without a level in which all devices work."""
-    results = [result for report in layout.members.values() for result in report.get("fence_tests", ())]
+    results = [
+        {**result, "host": list(layout.members)[result["host"]], "tester": name}
+        for name, report in layout.members.items()
+        for result in report.get("fence_tests", ())
+    ]
     broken = {(result["host"], result["level"]) for result in results if result["error"]}
     protected = {r["host"] for r in results if r["fences"] and (r["host"], r["level"]) not in broken}
     devices = [

@@ -11,6 +11,7 @@ from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
+from .._ha.definition import is_true
 from .._host_check.comparison import COMPARISONS
 from .corosync import KEY, Section, cluster_name, links_of, nodes_of, parse_config, quorum_address
 from .report import Report
@@ -56,7 +57,8 @@ def compute_layout(reports: Sequence[Report]) -> Layout:
     )
     refuse([*_differences(reports, leader), *_host_problems(list(members.values()), leader)])
     config = parse_config(leader["config"]) if leader["config"] else _new_config(settings["cluster_name"])
-    nodes = {name: name for name in settings["remove"]}
+    known = {peer.get("host"): node for node, peer in leader["peers"].items()}
+    nodes = {name: known.get(name, name) for name in settings["remove"]}
     nodes.update({report["name"]: _node_name(report, config, leader) for report in reports})
     for name, report in members.items():
         _set_node(config, nodes[name], report)
@@ -69,7 +71,7 @@ def compute_layout(reports: Sequence[Report]) -> Layout:
     _set_quorum(config, settings["quorum_device"], timeouts)
     layout = Layout(settings, members, nodes, leader, config, timeouts)
     refuse([*_removal_problems(layout, reports), *_membership_problems(layout, reports)] or [*_shape_problems(config)])
-    refuse(list(_quorum_device_problems(layout)))
+    refuse([*_quorum_device_problems(layout), *_property_problems(layout)])
     return layout
 
 
@@ -173,6 +175,11 @@ def _removal_problems(layout: Layout, reports: Sequence[Report]) -> Iterator[str
             yield f"{name} is lost, but not fenced; turn it off, and run 'pcs stonith confirm {layout.nodes[name]}'."
         elif node.get("resources"):
             yield f"{name} still runs {', '.join(node['resources'])}; run the playbook evacuate for it first."
+        elif vms := layout.leader["defined"].get(layout.nodes[name]):
+            yield (
+                f"{name} still has the VMs {', '.join(vms)}; run the playbook evacuate for it, or if it is lost, start "
+                "them with kvm_ha."
+            )
         elif node.get("online") and name not in [report["name"] for report in reports]:
             yield f"{name} is online, but not part of this run; make it reachable, or turn it off."
 
@@ -193,7 +200,9 @@ def _membership_problems(layout: Layout, reports: Sequence[Report]) -> Iterator[
         )
     if not (before and after) or missing:
         return
-    if len(before ^ after) > 1:
+    # Hosts that are offline have no votes to lose.
+    moving = [name for name in before ^ after if name in after or layout.leader["nodes"].get(name, {}).get("online")]
+    if moving and len(before ^ after) > 1:
         yield (
             f"Only one host can join or leave in a run, but these would: {', '.join(sorted(before ^ after))}; exclude "
             "all but one of them with --limit, or change the inventory in steps."
@@ -213,6 +222,22 @@ def _quorum_device_problems(layout: Layout) -> Iterator[str]:
         yield f"The cluster uses the quorum device {current}; run the play with an empty kvm_ha_quorum_device first."
     if current and not desired and not all(report["config"] for report in layout.members.values()):
         yield f"A new host needs a certificate of the quorum device {current}; set kvm_ha_quorum_device."
+    changes_votes = set(nodes_of(layout.config)) != set(nodes_of(parse_config(layout.leader["config"])))
+    if current and changes_votes and any(report["lacks_vote"] for report in layout.members.values()):
+        yield f"Without the vote of the quorum device {current}, the cluster could lose quorum; repair it first."
+
+
+def _property_problems(layout: Layout) -> Iterator[str]:
+    """Yield the properties of an existing cluster with which a VM could run twice, or a host would be reset."""
+    properties, settings = layout.leader["properties"] if layout.leader["config"] else {}, layout.settings
+    if not layout.members:
+        if properties.get("stonith-watchdog-timeout", "0").strip("0s"):
+            yield "sbd would reset the hosts when the cluster ends; turn it off with kvm_ha_sbd first."
+        return
+    if not is_true(properties.get("startup-fencing", "true")):
+        yield "Pacemaker does not fence hosts that it has not seen; run 'pcs property unset startup-fencing'."
+    if settings["sbd"] and not settings["sbd_disks"] and properties.get("no-quorum-policy") == "ignore":
+        yield "sbd would not reset a host without quorum; run 'pcs property unset no-quorum-policy'."
 
 
 def _shape_problems(config: Section) -> Iterator[str]:

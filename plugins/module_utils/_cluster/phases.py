@@ -17,8 +17,8 @@ from .._core.wait import wait_for
 from .._core.xml import parse_xml
 from .._ha.cib import read_cib
 from .._system.machine import apply_plan, locked_system, require_system
-from .corosync import cluster_name, nodes_of
-from .fencing import fencing_problems, probe_devices, validate_device
+from .corosync import nodes_of
+from .fencing import fencing_problems, probe_devices, validate_device, validate_targets
 from .layout import Layout, compute_layout, refuse
 from .node import needs_key, plan_configuration, plan_leave, plan_start
 from .quorum_device import PORT, plan_step, result_of_step
@@ -67,6 +67,7 @@ def _validate(params: Params) -> None:
             raise ValidationError(f"{option} {value} is out of range; use a positive number below {2**31}.")
     for device in params["fence_devices"]:
         validate_device(device)
+    validate_targets(params["fence_devices"])
     name, reported = params["name"], [report.get("name") for report in params["hosts"] if "settings" in report]
     if params["phase"] == "inspect" and name not in params["cluster"]:
         raise ValidationError(f"{name} is not in 'cluster'; add it to the group that kvm_cluster names.")
@@ -84,7 +85,7 @@ def _inspect(host: Hypervisor, params: Params, dry_run: bool, warnings: list[str
         ]
         report["problems"] = []
     for name in params["remove"] if dry_run else ():
-        if report["nodes"].get(name, {}).pop("resources", None):
+        if any([report["nodes"].get(name, {}).pop("resources", None), report["defined"].pop(name, None)]):
             warnings.append(f"{name} must be evacuated first. Check mode continues, because an earlier play may do so.")
     return report
 
@@ -100,14 +101,13 @@ def _exchange(host: Hypervisor, plan: Plan, data: Params, dry_run: bool) -> Outc
 
 
 def _check(host: Hypervisor, params: Params, layout: Layout, report: Report) -> dict[str, Any]:
+    """Return additions to the report. They have no names, in which Ansible would hide text that equals a password."""
     check_watchdog(host, layout, report, params["fence_devices"])
     uses_device = bool(layout.settings["quorum_device"]) and report["name"] in layout.members
     return {
-        **report,
-        "cluster_name": cluster_name(layout.config),
         "needs_certificate": uses_device and not report["has_certificate"],
         "fence_tests": list(probe_devices(host, layout, report["name"], params["fence_devices"])),
-        "leader": layout.leader["name"],
+        "leader": params["hosts"].index(layout.leader),
         "needs_key": any(needs_key(layout, member) for member in layout.members.values()),
     }
 

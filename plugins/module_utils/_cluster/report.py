@@ -11,6 +11,7 @@ import os
 import socket
 import time
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -18,15 +19,17 @@ from .._core.errors import KvmError, ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.local_addresses import local_addresses
 from .._core.units import MIB
-from .._ha.cib import read_status
-from .._ha.member import MEMBER_FILE
+from .._core.xml import parse_xml
+from .._ha.cib import read_status, values_of
+from .._ha.definition import read_vms
+from .._ha.member import MEMBER_FILE, Member
 from .._host_check.context import read_packages
 from .._system.distributions import host_family
 from .._system.files import read_text
 from .._system.machine import memory
 from .._system.names import normalized, resolve, routes, validate_names
 from .._system.settings import setting
-from .corosync import CONFIG, KEY, is_cluster, links_of, nodes_of, parse_config, quorum_address
+from .corosync import CONFIG, KEY, cluster_name, is_cluster, links_of, nodes_of, parse_config, quorum_address
 from .quorum_device import has_certificate, is_connected
 from .spec import cluster_options
 
@@ -74,13 +77,15 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
         "addresses": [normalized(address) for address in params["addresses"]],
         "default_address": _default_address(params),
         "resolved": {address: resolve(address) for address in listed},
-        "peer": {"uri": params["peer_uri"], "address": params["migration_address"] or ""},
+        "peer": {"host": name, "uri": params["peer_uri"], "address": params["migration_address"] or ""},
         "peers": json.loads(read_text(MEMBER_FILE) or "{}").get("peers", {}),
         "memory": memory("MemTotal") // MIB - params["reserved_memory"],
         "watchdog": params["watchdog"],
         "directory": _shared_directory(),
         **package_facts(host, groups),
         "config": config.text() if is_member else "",
+        "cluster_name": cluster_name(config) if is_member else params["cluster_name"],
+        **_saved_state(),
         "key_hash": hashlib.sha256(read_key()).hexdigest() if is_member and read_key() else "",
         "has_certificate": is_member and has_certificate(host),
         "lacks_vote": bool(quorum_address(config)) and not is_connected(host),
@@ -88,6 +93,19 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
         "nodes": read_nodes(host) if is_member else {},
     }
     return {**report, "problems": [] if leaves else list(_problems(report))}
+
+
+def _saved_state() -> dict[str, Any]:
+    """Return the properties of Pacemaker, and the VMs that are defined on each node. It need not run for this."""
+    configuration = parse_xml(read_text(f"{CIB_DIRECTORY}/cib.xml") or "<cib><configuration/></cib>")[0]
+    defined: dict[str, list[str]] = {}
+    if os.path.exists(MEMBER_FILE):
+        member = Member(**json.loads(read_text(MEMBER_FILE)))
+        for vm in read_vms(configuration).values():
+            with suppress(KvmError):
+                defined.setdefault(member.host_of(vm.uuid), []).append(vm.name)
+    properties = values_of(configuration, "crm_config/*[@id='cib-bootstrap-options']")
+    return {"properties": properties, "defined": defined}
 
 
 def package_facts(host: Hypervisor, groups: list[str]) -> dict[str, Any]:

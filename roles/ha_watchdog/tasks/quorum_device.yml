@@ -27,8 +27,8 @@
     name: "{{ inventory_hostname }}"
     exchange:
       step: "{{ item }}"
-      cluster_name: "{{ __ha_watchdog_checked.host.cluster_name }}"
-      address: "{{ __ha_watchdog_checked.host.settings.quorum_device }}"
+      cluster_name: "{{ hostvars[__ha_watchdog_leader].__ha_watchdog_inspected.host.cluster_name }}"
+      address: "{{ __ha_watchdog_inspected.host.settings.quorum_device }}"
       file: "{{ __ha_watchdog_step.host.file | default('') }}"
     uri: "{{ ha_watchdog_uri | default(omit) }}"
   delegate_to: "{{ ha_watchdog_quorum_device if item in ['serve', 'sign'] else inventory_hostname }}"

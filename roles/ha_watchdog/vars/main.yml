@@ -15,5 +15,7 @@ __ha_watchdog_removed_hosts: >-
   {{ ha_watchdog_hosts | map('extract', hostvars) | selectattr('__ha_watchdog_leaves', 'defined') | selectattr('__ha_watchdog_leaves')
      | map(attribute='inventory_hostname') }}
 __ha_watchdog_all_devices: "{{ __ha_watchdog_active_hosts | map('extract', hostvars, '__ha_watchdog_devices') | flatten }}"
-__ha_watchdog_reports: "{{ __ha_watchdog_active_hosts | map('extract', hostvars, ['__ha_watchdog_checked', 'host']) }}"
-__ha_watchdog_leader: "{{ __ha_watchdog_checked.host.leader }}"
+__ha_watchdog_reports: >-
+  {{ __ha_watchdog_active_hosts | map('extract', hostvars, ['__ha_watchdog_inspected', 'host'])
+     | zip(__ha_watchdog_active_hosts | map('extract', hostvars, ['__ha_watchdog_checked', 'host'])) | map('list') | map('combine') }}
+__ha_watchdog_leader: "{{ __ha_watchdog_active_hosts[__ha_watchdog_checked.host.leader] }}"

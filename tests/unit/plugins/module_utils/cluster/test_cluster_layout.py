@@ -34,7 +34,8 @@ def reports(hosts: str, members: str = "", last: Any = (), status: Any = (), **s
             "settings": {**defaults, "cluster": [f"h{other}" for other in hosts], **settings},
             "addresses": [],
             "default_address": f"10.0.0.{number}",
-            "resolved": {},
+            **{name: {} for name in ("resolved", "peers", "defined", "properties")},
+            "lacks_vote": False,
             "clock_offset": [0, 1],
             "directory": "/srv/ha",
             "memory": 1024,
@@ -65,6 +66,18 @@ def reports(hosts: str, members: str = "", last: Any = (), status: Any = (), **s
         (reports("12", "12", last={"addresses": ["10.1.0.2"]}), "h2: link 0 has the address 10.0.0.2"),
         (reports("12", "12", last={"config": "totem {\ncluster_name: x\n}"}), "h2 is in the cluster 'x'"),
         (reports("321", "123", last={"key_hash": "wrong"})[::-1], "h1: The key of Corosync differs from that of h2"),
+        (
+            reports("21", "123", remove=["h3"], status={"h3": {}}, last={"defined": {"h3": ["db"]}})[::-1],
+            "has the VMs db",
+        ),
+        (reports("21", "123", remove=["c"], last={"peers": {"h3": {"host": "c"}}})[::-1], "c is online"),
+        (reports("321", "12", quorum_device="10.0.0.9", last={"lacks_vote": True}), "Without the vote"),
+        (reports("1", "123", last={"properties": {"startup-fencing": "no"}}), "unset startup-fencing"),
+        (reports("1", "123", sbd=True, last={"properties": {"no-quorum-policy": "ignore"}}), "unset no-quorum-policy"),
+        (
+            reports("21", "12", remove=["h1", "h2"], last={"properties": {"stonith-watchdog-timeout": "40s"}})[::-1],
+            "sbd would reset",
+        ),
         ([reports("12")[0], reports("12", profile="fast")[1]], "h2: 'profile' differs"),
     ],
 )
@@ -79,6 +92,7 @@ def test_unsafe_clusters_are_refused(hosts: list[dict[str, Any]], message: str) 
         (reports("12"), "h1=1 h2=2", "1"),
         (reports("12", quorum_device="10.0.0.9"), "h1=1 h2=2", None),
         (reports("123", "23"), "h2=1 h3=2 h1=3", "0"),
+        (reports("123", "12345", remove=["h4", "h5"], status={"h4": {}, "h5": {}}), "h1=1 h2=2 h3=3", None),
         (reports("2", "123"), "h1=1 h2=2 h3=3", None),
         (reports("123", "123", remove=["h1"]), "h2=2 h3=3", "1"),
     ],
@@ -120,8 +134,8 @@ def test_dangerous_devices_are_refused(changes: dict[str, Any], message: str) ->
 
 @pytest.mark.parametrize(("level", "is_refused"), [(1, True), (2, False)])
 def test_all_devices_of_a_level_must_work(level: int, is_refused: bool) -> None:
-    good = {"host": "h1", "tester": "h2", "device": "1", "level": 1, "error": "", "fences": True}
-    tests = [good, {**good, "host": "h2"}, {**good, "level": level, "error": "dead"}]
+    good = {"host": 0, "device": "1", "level": 1, "error": "", "fences": True}
+    tests = [good, {**good, "host": 1}, {**good, "level": level, "error": "dead"}]
     devices, hosts = fencing.fencing_problems(compute_layout(reports("12", last={"fence_tests": tests})))
     assert (len(devices), bool(hosts)) == (1, is_refused)
 
@@ -133,3 +147,9 @@ def test_a_new_password_is_planned_but_not_shown() -> None:
     (entry,) = change.lines()
     assert entry.before == entry.after
     assert (entry.after["ip"], entry.after["pcmk_delay_base"]) == ("bmc", "5s")
+
+
+def test_two_hosts_cannot_have_the_same_bmc() -> None:
+    fencing.validate_targets([{**DEVICE, "agent": "fence_virsh", "host": host} for host in ("h1", "h2")])
+    with pytest.raises(ValidationError, match="h1 and h2 have the same device fence_ipmilan"):
+        fencing.validate_targets([DEVICE, {**DEVICE, "host": "h2"}])
