@@ -1,5 +1,6 @@
 # Boot sector: writes an ID of this boot and a counter to sector 1 of its disk, about four times per second.
-# If it then reads something else, another guest has written since its first write. It copies that to sector 2.
+# If it then reads another ID, another guest has written since its first write. It copies that to sector 2.
+# Its own ID with another counter is old data from the storage. It copies that to sector 3.
 .code16
 .set BUFFER, 0x8000
 .set READ, 0x0201
@@ -25,13 +26,14 @@ next:
 .endr
     mov $READ, %ax
     call disk
+    mov $3, %cx
     cmp BUFFER, %esi
-    jne conflict
+    jne record
     cmp BUFFER + 4, %edi
     je next
-conflict:
+    mov $4, %cx
+record:
     mov $WRITE, %ax
-    mov $3, %cx
     call disk
     jmp next
 disk:
