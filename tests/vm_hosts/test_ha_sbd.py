@@ -45,6 +45,7 @@ iscsiadm -m node -T {IQN} -p {PORTAL} -o new
 iscsiadm -m node -T {IQN} -o update -n node.startup -v automatic -n node.session.auth.authmethod -v CHAP \\
     -n node.session.auth.username -v {USER} -n node.session.auth.password -v {PASSWORD}
 iscsiadm -m node -T {IQN} --login
+systemctl enable iscsid open-iscsi
 """
 
 
