@@ -72,3 +72,4 @@ def test_the_checks_find_a_vm_that_runs_twice(cluster: Cluster) -> None:
     finally:
         cluster.shell("h2", "virsh destroy twin", check=False)
         cluster.delete("twin")
+        cluster.shell("h1", "virsh vol-delete --pool shared twin-root.raw", check=False)
