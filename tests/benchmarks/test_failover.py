@@ -33,6 +33,19 @@ PHASES = {
 }
 GOALS = {"fast": {"started": 6, "answered": 10}, "cautious": {"started": 12}}
 DRILL = {"phase": "run", "failure": "power", "force": True, "timeout": 180}
+# A real server does not take CPU time from the others while it boots. This delay replaces its firmware.
+FIRMWARE = """mkdir -p /etc/systemd/system-generators; cd /etc/systemd/system-generators
+printf '#!/bin/sh\\n[ -e /run/sshd ] || sleep 6\\n' > firmware; chmod +x firmware"""
+# The other services of the guest need more than 2 s under emulation.
+ONLY_AGENT = """cat > /etc/rc <<'END'
+#!/bin/sh
+export PATH=/bin:/sbin:/usr/bin:/usr/sbin
+mount -t tmpfs tmpfs /run
+insmod /lib/modules/virtio_console.ko
+until [ -e /dev/vport*p1 ]; do :; done
+qemu-ga -d -p /dev/vport*p1 -f /run/agent.pid -t /run
+END
+sync; ls /lib/modules/virtio_console.ko"""
 
 
 @pytest.fixture(scope="module")
@@ -47,9 +60,11 @@ def cluster(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Clus
         subprocess.run(created.lab.ssh("h1", "sh", "-c", f"cat > {path}"), input=content, check=True)
     disks = [{"name": "root", "cache": "none", "error_policy": "stop"}]
     for name, host in HOMES.items():
-        created.create(name, host, disks=disks, cmdline=CMDLINE, **boot)
+        created.create(name, host, disks=disks, machine="pc", cmdline=CMDLINE, **boot)
     for name in HOMES:
-        created.in_guest(name, "sync")
+        assert created.in_guest(name, ONLY_AGENT)
+    for host in created.hosts:
+        created.shell(host, FIRMWARE)
     yield created
     run_lab("reset")
     for host in lab.hosts:
@@ -70,7 +85,7 @@ def fail_over(cluster: Cluster, host: str) -> dict[str, float]:
     eventually(lambda: not cluster.shell(host, "virsh list --all --name"))
     for name, source in moved.items():
         assert cluster.running_on(name) == [source]
-        cluster.run(source, "kvm_migrate", name=name, destination=host)
+        cluster.run(source, "kvm_migrate", name=name, destination=host, encryption="none")
     cluster.wait_until_healthy()
     return {event["phase"]: event["seconds"] for event in result["events"]}
 
