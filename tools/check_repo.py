@@ -19,7 +19,16 @@ from tools.testing.sanity import tracked
 
 ACTION_GROUP = "kvm"
 # The roles manage VMs, and volumes are created with VMs and templates. Disks are moved on demand.
-NOT_IN_SITE = {"kvm_fleet", "kvm_ha_drill", "kvm_host_watchdog", "kvm_migrate", "kvm_snapshot", "kvm_vm", "kvm_volume"}
+NOT_IN_SITE = {
+    "kvm_fleet",
+    "kvm_ha",
+    "kvm_ha_drill",
+    "kvm_host_watchdog",
+    "kvm_migrate",
+    "kvm_snapshot",
+    "kvm_vm",
+    "kvm_volume",
+}
 FRAGMENT = "kvmops.datacenter.kvm"
 MAX_FILE_SIZE = 300 * 1024
 HEADER = (

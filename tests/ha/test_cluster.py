@@ -132,3 +132,17 @@ def test_a_dead_device_is_reported_and_the_next_level_fences(cluster: Cluster) -
     cluster.play("ha")
     assert "h3-2" not in cluster.shell("h1", "cibadmin --query --scope configuration")
     cluster.wait_until_healthy()
+
+
+@pytest.mark.soak
+def test_the_drill_finds_the_bmc_of_another_machine(cluster: Cluster) -> None:
+    run_lab("up", "--hosts=4")
+    boots = cluster.boots()
+    try:
+        cluster.play("ha", devices(h3=[fence_device("h4")]))
+        result = cluster.run("h1", "kvm_ha_drill", phase="run", failure="power", host="h3", force=True, timeout=1)
+        assert "has turned off another machine (it was turned on again)" in result["problems"][0]
+        assert (cluster.boots(), cluster.shell("h4", "hostname")) == (boots, "h4")
+    finally:
+        cluster.play("ha")
+        run_lab("stop", "h4")

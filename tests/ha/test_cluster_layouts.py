@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 import yaml
@@ -76,6 +77,8 @@ def test_two_hosts_with_and_without_a_quorum_device(hosts: Cluster) -> None:
     hosts.play("ha", state_of("h3"))
     hosts.set_hosts(["h1", "h2"])
     assert "Flags: 2Node Quorate" in quorum(hosts)
+    drill: dict[str, Any] = {"phase": "prepare", "failure": "link", "host": "h1", "interfaces": ["eth0"], "force": True}
+    assert "h1 would fence the other host" in hosts.modules("h2", "kvm_ha_drill", **drill)["msg"]
     boots = hosts.boots()
     # Both hosts still reach the BMCs. The rule is gone after the boot.
     rule = "table inet t { chain i { type filter hook input priority 0; udp dport 5405 drop; }; }"
@@ -97,6 +100,7 @@ def test_two_hosts_with_and_without_a_quorum_device(hosts: Cluster) -> None:
     hosts.wait_until_healthy()
     hosts.shell("h3", "systemctl stop corosync-qnetd")
     assert "h1 has no connection to the quorum device" in " ".join(hosts.play("ha").output.split())
+    assert "The quorum device does not vote" in hosts.modules("h1", "kvm_ha_drill", **drill)["msg"]
     hosts.play("ha", {"kvm_ha_quorum_device": ""})
     assert "Total votes: 2 Quorum: 1 Flags: 2Node Quorate" in quorum(hosts)
 

@@ -174,7 +174,6 @@ def test_vm_leaves_a_host_that_has_lost_the_storage(cluster: Cluster, writer: Wr
 @pytest.mark.soak
 def test_vm_starts_again_after_all_hosts_have_lost_the_storage(cluster: Cluster, writer: Writer) -> None:
     boots = cluster.boots()
-    cluster.shell("h1", f"crm_resource --resource vm-{NAME} --meta --set-parameter failure-timeout -v 60s")
     with duplicates(cluster) as twice:
         for host in cluster.hosts:
             run_lab("partition", host, "--link", "storage")
@@ -184,6 +183,7 @@ def test_vm_starts_again_after_all_hosts_have_lost_the_storage(cluster: Cluster,
         finally:
             for host in cluster.hosts:
                 run_lab("heal", host)
+        cluster.shell("h1", f"crm_resource --resource vm-{NAME} --meta --set-parameter failure-timeout -v 20s")
         eventually(lambda: cluster.running_on(NAME))
         cluster.wait_until_healthy()
     assert (twice, cluster.boots(), writer.is_locked()) == (set(), boots, True)

@@ -139,7 +139,6 @@ def test_refused_changes(cluster: Cluster) -> None:
         ("kvm_vm", {"name": "db01", "memory_max": "900GiB"}, "would have no host for 'db01'"),
         ("kvm_vm", {"name": "web01", **BLANK, "pool": "local", "ha": {}}, "not on shared storage"),
         ("kvm_vm", {"name": "web 1", **BLANK, "ha": {}}, "which Pacemaker does not support"),
-        ("kvm_migrate", {"name": "db01", "move_disks": [{"pool": "local"}]}, "needs pool 'local'"),
         ("kvm_migrate", {"name": "db01", "destination": "h3"}, "avoids h3"),
         ("kvm_ha", {"vm": "db01", "avoid": ["h1", "h2", "h3"]}, "would have no host for 'db01'"),
         ("kvm_ha", {"vm": "db01", "prefer": ["h9"]}, "unknown host 'h9' in prefer"),
@@ -150,6 +149,8 @@ def test_refused_changes(cluster: Cluster) -> None:
     for module, options, message in cases:
         assert message in error_of(cluster, "h1", module, **options)
     assert cluster.shell("h1", state) == before
+    cluster.run("h1", "kvm_snapshot", vm="db01", name="local", state="absent")
+    assert "needs pool 'local'" in error_of(cluster, "h1", "kvm_migrate", name="db01", move_disks=[{"pool": "local"}])
     cluster.run("h1", "kvm_ha", vm="db01", avoid=["h2", "h3"])
     assert "the cluster has no host for 'db01'" in error_of(cluster, "h1", "kvm_ha_host", standby=True)
 

@@ -211,6 +211,8 @@ def _set_device(configuration: Any, name: str, agent: str, values: Mapping[str, 
     set_values(child(primitive, "meta_attributes", f"{name}-meta"), meta)
     operations = child(primitive, "operations", f"{name}-operations")
     _element(operations, "op", f"{name}-monitor", {"name": "monitor", "interval": "60s", "timeout": "60s"})
+    # A stop that times out on an overloaded host would cause its fencing.
+    _element(operations, "op", f"{name}-stop", {"name": "stop", "interval": "0s", "timeout": "600s"})
     location = {"rsc": name, "node": values["pcmk_host_list"], "score": "-INFINITY"}
     _element(configuration.find("constraints"), "rsc_location", f"{name}-location", location)
 

@@ -6,12 +6,13 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from functools import partial
-from typing import Any, Callable
+from typing import Any
 
+from .._cluster.fencing import Device
 from .._core.hypervisor import Hypervisor, libvirt_errors
 from .._core.wait import wait_for
 from .._ha.definition import resource_id
@@ -44,27 +45,28 @@ def run_phase(host: Hypervisor, params: Mapping[str, Any], dry_run: bool) -> dic
             if not dry_run:
                 arm(host, drill, script)
     elif result["observer"]:
-        cause = partial(fire, host, drill)
-        if drill.failure == "power":
-            cause = partial(turn_off, host, drill.host, power_switches(host, drill.host))
-        return {**result, "changed": True, **({} if dry_run else _run(host, member, drill, cause, params["timeout"]))}
+        switches = power_switches(host, drill.host) if drill.failure == "power" else ()
+        recovery = {} if dry_run else _run(host, member, drill, switches, params["timeout"])
+        return {**result, "changed": True, **recovery}
     return result
 
 
-def _run(host: Hypervisor, member: Member, drill: Drill, cause: Callable[[], None], timeout: int) -> dict[str, Any]:
+def _run(host: Hypervisor, member: Member, drill: Drill, switches: Sequence[Device], timeout: int) -> dict[str, Any]:
     """Cause the failure in a thread, because a fence agent may take longer than the detection."""
     with Observer(host, drill, hypervisor_uris(host, member)) as observer, ThreadPoolExecutor(1) as executor:
         wait_for(observer.is_ready, max(timeout, 60), f"{member.node} did not reach libvirt on all hosts")
         date, begin = datetime.now().astimezone(), time.monotonic()
-        caused = executor.submit(cause)
+        power_off = partial(turn_off, host, drill.host, switches, partial(observer.has, "detected"))
+        caused = executor.submit(power_off if switches else partial(fire, host, drill))
         deadline = begin + timeout + (drill.duration if drill.failure == "link" else 0)
         while True:
-            time.sleep(_INTERVAL)
+            time.sleep(1 if observer.has("fenced") else _INTERVAL)
             problems = observer.read_cluster()
             if drill.failure == "link" and caused.done() and is_done(host, drill):
                 observer.record("restored", drill.host)
             problems += observer.missing()
-            if not problems or time.monotonic() > deadline:
+            # The thread that turns off the host needs the observer.
+            if not problems or (caused.done() and time.monotonic() > deadline):
                 break
     if problems and caused.exception():
         problems.insert(0, str(caused.exception()))

@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from .._cluster.corosync import CONFIG, parse_config, quorum_address
+from .._cluster.quorum_device import is_connected
 from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor, connect
@@ -17,6 +19,7 @@ from .._ha.cib import read_cib, read_status
 from .._ha.definition import read_vms
 from .._ha.member import Member
 from .._ha.state import Status
+from .._system.files import read_text
 
 _PROBLEMS = {
     "summary/current_dc[not(@with_quorum='true')]": "there is no quorum",
@@ -89,10 +92,20 @@ def choose_hosts(xml: Any, params: Mapping[str, Any]) -> tuple[str, str]:
     return failing, min(others)
 
 
+def _check_survivors(host: Hypervisor, configuration: Any, failing: str, failure: str) -> None:
+    """Raise ValidationError if the failure of a host would also affect the others."""
+    if failure in ("power", "link") and quorum_address(parse_config(read_text(CONFIG))) and not is_connected(host):
+        raise ValidationError("The quorum device does not vote, so the drill could stop all VMs; repair it first.")
+    delayed = ".//*[nvpair/@name='pcmk_delay_base']/nvpair[@name='pcmk_host_list']/@value"
+    if failure == "link" and failing in configuration.xpath(delayed):
+        raise ValidationError(f"{failing} would fence the other host, because it has a fence delay; choose that host.")
+
+
 def plan_drill(host: Hypervisor, member: Member, params: Mapping[str, Any]) -> Drill:
     """Return the drill. Raise ValidationError if it would stop a VM that the cluster does not start again."""
     failing, observer = choose_hosts(read_status(host), params)
     configuration = read_cib(host).find("configuration")
+    _check_survivors(host, configuration, failing, params["failure"])
     with connect(hypervisor_uris(host, member)[failing]) as peer:
         active = peer.connection.listAllDomains(libvirt.VIR_CONNECT_LIST_DOMAINS_ACTIVE)
         domains = [domain for domain in active if not params["vm"] or domain.name() == params["vm"]]

@@ -5,11 +5,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from .._cluster.fencing import PREFIX, Device, call_agent, other_devices
-from .._core.errors import KvmError, ValidationError
+from .._core.errors import KvmError, ValidationError, WaitTimeoutError
 from .._core.hypervisor import Hypervisor
+from .._core.wait import wait_for
 from .._ha.cib import read_cib, values_of
 
 _SECONDS = 60
@@ -57,8 +58,22 @@ def power_switches(host: Hypervisor, node: str) -> Sequence[Device]:
     )
 
 
-def turn_off(host: Hypervisor, node: str, switches: Sequence[Device]) -> None:
+def turn_off(host: Hypervisor, node: str, switches: Sequence[Device], is_detected: Callable[[], bool]) -> None:
+    """Turn off a node. If the cluster does not lose it, the devices control another machine, which is turned on."""
     for device in switches:
-        error = call_agent(host, device, node, _SECONDS, "off")
-        if error:
-            raise KvmError(f"Fence device {device['id']} did not turn off {node} ({error}); check its power.")
+        problem = call_agent(host, device, node, _SECONDS, "off")
+        if problem:
+            raise KvmError(f"Fence device {device['id']} did not turn off {node} ({problem}); check its power.")
+    try:
+        wait_for(is_detected, _detection_seconds(host) + _SECONDS, "")
+    except WaitTimeoutError as error:
+        failures = " ".join(filter(None, (call_agent(host, device, node, _SECONDS, "on") for device in switches)))
+        raise KvmError(
+            f"{node} is still running, so its fence device has turned off another machine "
+            f"({failures or 'it was turned on again'}); correct kvm_ha_fence_devices."
+        ) from error
+
+
+def _detection_seconds(host: Hypervisor) -> float:
+    keys = ["runtime.config.totem.token", "runtime.config.totem.consensus"]
+    return sum(int(line.split()[-1]) for line in host.run(["corosync-cmapctl", "-g", *keys]).splitlines()) / 1000
