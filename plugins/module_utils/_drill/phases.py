@@ -24,7 +24,7 @@ from .report import report, side_effects, time_line
 from .trigger import arm, failure_script, fire, is_done
 from .window import require_window
 
-_INTERVAL = 0.2
+_INTERVAL = 0.4
 
 
 @libvirt_errors("The drill cannot continue")
