@@ -31,6 +31,12 @@ def devices(**changed: Any) -> dict[str, Any]:
     return {"by_host": by_host, "kvm_ha_fence_devices": "{{ by_host[inventory_hostname] }}"}
 
 
+def stop_fourth_host(cluster: Cluster) -> None:
+    """GlusterFS must forget it, because it would lose its quorum when the next host fails."""
+    cluster.shell("h1", "gluster --mode=script peer detach h4-storage")
+    run_lab("stop", "h4")
+
+
 def test_the_documented_cluster_is_unchanged_and_shows_no_secrets(cluster: Cluster) -> None:
     run = cluster.play("ha", example("kvm_ha"), "-vvv", "--diff")
     assert is_unchanged(run)
@@ -88,7 +94,7 @@ def test_a_fourth_host_joins_and_leaves_while_a_vm_runs(cluster: Cluster) -> Non
         assert (cluster.processes()[VM], cluster.boots()) == (before, boots)
     finally:
         cluster.set_hosts(["h1", "h2", "h3"])
-        run_lab("stop", "h4")
+        stop_fourth_host(cluster)
     cluster.wait_until_healthy()
 
 
@@ -145,4 +151,4 @@ def test_the_drill_finds_the_bmc_of_another_machine(cluster: Cluster) -> None:
         assert (cluster.boots(), cluster.shell("h4", "hostname")) == (boots, "h4")
     finally:
         cluster.play("ha")
-        run_lab("stop", "h4")
+        stop_fourth_host(cluster)
