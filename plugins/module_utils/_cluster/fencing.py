@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import os
 import re
-import subprocess
+import shlex
+import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
 from typing import Any
@@ -28,7 +29,7 @@ _DEFAULTS = {"fence_ipmilan": {"power_wait": 0}}
 _HELPERS = ("fence_kdump", "fence_heuristics_ping")
 _BMCS = ("fence_ipmilan", "fence_redfish", "fence_ilo", "fence_idrac", "fence_imm")
 _SECRETS = {"password", "passwd", "snmp_priv_passwd", "hexadecimal_kg"}
-_IS_OFF = 2
+_IS_OFF, _TIMED_OUT = 2, 124
 
 
 def parameters(device: Device) -> dict[str, str]:
@@ -113,18 +114,19 @@ def call_agent(host: Hypervisor, device: Device, node: str, timeout: float, acti
     has_status = metadata.xpath("actions/action[@name='status']")
     values["action"] = action or ("status" if has_status else "monitor")
     text = "".join(f"{name}={value}\n" for name, value in values.items())
-    command = ["env", "PYTHONWARNINGS=ignore", program]
-    try:
-        done = subprocess.run(command, input=text, capture_output=True, text=True, timeout=timeout, check=False)
-    except subprocess.TimeoutExpired:
+    with tempfile.NamedTemporaryFile(dir="/run", buffering=0) as file:
+        file.write(text.encode())
+        command = shlex.join(["env", "PYTHONWARNINGS=ignore", "timeout", str(timeout), program])
+        code, out, err = host.run_unchecked(["sh", "-c", f"{command} < {shlex.quote(file.name)}"])
+    if code == _TIMED_OUT:
         return f"no answer within {timeout:g} s"
-    if values["action"] == "status" and done.returncode == _IS_OFF:
+    if values["action"] == "status" and code == _IS_OFF:
         return "it reports that the host is off, so it controls another machine"
-    output = done.stderr or done.stdout
+    output = err or out
     for secret in filter(None, (device["secrets"] or {}).values()):
         output = output.replace(str(secret), HIDDEN)
     message = " ".join(re.sub(r"(?m)^.*ERROR: ", "", output).split())[-300:]
-    return (message or f"exit code {done.returncode}") if done.returncode else ""
+    return (message or f"exit code {code}") if code else ""
 
 
 def fencing_problems(layout: Layout) -> tuple[list[str], list[str]]:

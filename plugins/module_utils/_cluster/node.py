@@ -9,6 +9,7 @@ import glob
 import json
 import os
 import shutil
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -99,7 +100,7 @@ def _plan_agent(host: Hypervisor, layout: Layout, report: Report, agent: str) ->
     directory = report["directory"]
     if not os.path.isdir(directory):
         yield RunCommands(f"create the shared directory {directory}", [["mkdir", "-p", "--mode=700", directory]])
-    yield from changed_file(AGENT, agent, mode=0o755)
+    yield from changed_file(AGENT, f"#!{sys.executable}\n{agent}", mode=0o755)
     # Hosts that are not part of this run keep their entries.
     known = {**layout.leader["peers"], **{layout.nodes[name]: other["peer"] for name, other in layout.members.items()}}
     peers = {node: known[node] for node in nodes_of(layout.config) if node in known}

@@ -18,7 +18,11 @@ def cluster_options() -> dict[str, Any]:
         "remove": {"type": "list", "elements": "str", "default": []},
         "cluster_name": {"type": "str", "default": "kvm_hosts"},
         "profile": {"type": "str", "choices": list(PROFILES), "default": "cautious"},
-        "timeouts": {"type": "dict", "default": {}, "options": {name: {"type": "float"} for name in NAMES}},
+        "timeouts": {
+            "type": "dict",
+            "default": {},
+            "options": {name: {"type": "float", "no_log": False} for name in NAMES},
+        },
         "quorum_device": {"type": "str"},
         "without_fencing": {"type": "bool", "default": False},
         "sbd": {"type": "bool", "default": False},

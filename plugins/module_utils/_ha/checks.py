@@ -117,6 +117,7 @@ def storage_problems(host: Hypervisor, paths: Iterable[str], pools: Iterable[str
 def simulate(host: Hypervisor, cib: Any) -> Status:
     """Return the status that the scheduler of Pacemaker would bring about with a CIB."""
     with tempfile.NamedTemporaryFile("w", encoding="utf-8") as file:
-        print(to_xml(cib), file=file, flush=True)
+        file.write(to_xml(cib))
+        file.flush()
         output = host.run(["crm_simulate", "--simulate", "--xml-file", file.name, "--output-as=xml"])
     return Status(parse_xml(output).find("revised_cluster_status"))

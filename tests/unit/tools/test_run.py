@@ -134,8 +134,8 @@ def test_vm_host_is_started_before_its_tests(
 
     monkeypatch.setattr(runner, "run", run)
     counts = stages_module.vm_hosts(runner)
-    assert executed == ["tests/lab/lab down", *programs]
-    assert counts.passed == 2 * (1 - code)
+    assert executed == ["tests/lab/lab down", *programs] * 2
+    assert counts.passed == 4 * (1 - code)
 
 
 def is_running(pid: int) -> bool:
