@@ -72,6 +72,7 @@ def test_a_wrong_key_and_a_duplicate_name_are_reported_and_repaired(cluster: Clu
     cluster.wait_until_healthy()
 
 
+@pytest.mark.soak
 @pytest.mark.usefixtures("guest")
 def test_a_fourth_host_joins_and_leaves_while_a_vm_runs(cluster: Cluster) -> None:
     run_lab("up", "--hosts=4")

@@ -193,6 +193,7 @@ def test_maintenance_of_a_host_with_a_reboot(cluster: Cluster) -> None:
     assert run_in_guest(on(cluster, "h3"), "ls /dev/alive").strip() == "/dev/alive"
 
 
+@pytest.mark.soak
 def test_example_of_the_page(cluster: Cluster) -> None:
     vms = [{**vm, "host": "h1"} for vm in yaml.safe_load(examples("high-availability.md")[0])["kvm_vms"]]
     variables = {"kvm_vms": vms, "kvm_vm_defaults": {**BLANK, "state": "running"}}

@@ -172,6 +172,6 @@ EVERYTHING = tuple(name for name in STAGES if name not in {"benchmarks", "faults
 WITHOUT_LAB = frozenset({"lint", "sanity", "unit"})
 EXCLUSIVE = frozenset({"benchmarks"})
 NEEDS_LAB = frozenset({"integration", "faults", "property", "benchmarks", "vm-hosts", "soak"})
-# These start and stop their own labs. Those with another lab than the default one run beside the others.
-OTHER_LAB = ("lab-lifecycle", "networks", "ha")
-OWN_LAB = (*OTHER_LAB, "molecule", "onboarding")
+# These start and stop their own labs. Those that use the second lab run beside the others.
+OTHER_LAB = ("networks", "ha")
+OWN_LAB = (*OTHER_LAB, "lab-lifecycle", "molecule", "onboarding")

@@ -151,8 +151,8 @@ def test_output_is_not_mixed_and_results_are_added(start: Start) -> None:
 
 
 def test_stages_with_their_own_lab_run_at_the_same_time(start: Start) -> None:
-    stages = """"molecule": lambda _: wait_for_other("a", "b"), "lab-lifecycle": lambda _: wait_for_other("b", "a")"""
-    output, _stderr = start(stages, names=("molecule", "lab-lifecycle", "lab-down")).communicate(timeout=60)
+    stages = """"molecule": lambda _: wait_for_other("a", "b"), "networks": lambda _: wait_for_other("b", "a")"""
+    output, _stderr = start(stages, names=("molecule", "networks", "lab-down")).communicate(timeout=60)
     assert output.splitlines()[-1] == "3 passed, 0 failed"
 
 

@@ -189,7 +189,7 @@ def test_stages_of_other_labs_alone_start_no_background_process(
     runner: Runner, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The background process runs only these stages. A process that it started would write to the same log."""
-    names = ["lab-lifecycle", "networks"]
+    names = ["networks", "ha"]
     background = MagicMock()
     monkeypatch.setattr("tools.testing.lanes.background", background)
     monkeypatch.setattr(run_tests, "STAGES", dict.fromkeys(names, lambda _runner: Counts(1)))
