@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import glob
 import json
+import math
 import os
 import shutil
 import sys
@@ -31,6 +32,7 @@ from .resources import SETUP_PROPERTIES
 
 _TIMER, _QDEVICE = "kvmops-ha-cleanup.timer", "corosync-qdevice"
 _ORDER_FILE = "/etc/systemd/system/pacemaker.service.d/kvmops.conf"
+_DELAY_FILE = "/etc/systemd/system/corosync.service.d/kvmops-delay.conf"
 _UNITS = {
     "/etc/systemd/system/kvmops-ha-cleanup.service": (
         "[Unit]",
@@ -114,8 +116,19 @@ def _plan_agent(host: Hypervisor, layout: Layout, report: Report, agent: str) ->
         "After=libvirtd.service virtqemud.service virtlockd.service libvirt-guests.service virt-guest-shutdown.target",
         f"After=remote-fs.target {host.run(['systemd-escape', '--path', '--suffix=mount', *parents]).strip()}",
     )
-    files = [change for path, lines in {**_UNITS, _ORDER_FILE: order}.items() for change in managed_file(path, lines)]
+    units = {**_UNITS, _ORDER_FILE: order, _DELAY_FILE: _start_delay(layout)}
+    files = [change for path, lines in units.items() for change in managed_file(path, lines)]
     yield from activated("systemd", files, _RELOAD_SYSTEMD)
+
+
+def _start_delay(layout: Layout) -> tuple[str, ...]:
+    """Return the settings that keep a host away after its boot, until the others have noticed that it was gone.
+
+    Otherwise, it can receive the result of its own fencing, and Pacemaker stops there for good.
+    """
+    seconds = math.ceil(layout.timeouts.token + layout.timeouts.consensus)
+    wait = f"while [ $$(ps -o etimes= -p 1) -lt {seconds} ]; do sleep 1; done"
+    return "[Service]", f"ExecStartPre=/bin/sh -c '{wait}'", f"TimeoutStartSec={seconds + 90}"
 
 
 def _plan_reset(host: Hypervisor) -> Iterator[Change]:
@@ -131,7 +144,7 @@ def plan_leave(host: Hypervisor, report: Report) -> Iterator[Change]:
         yield from _plan_reset(host)
     yield from delete_certificate()
     yield from plan_stopped(host, _TIMER)
-    yield from activated("systemd", deleted_files(*_UNITS, _ORDER_FILE), _RELOAD_SYSTEMD)
+    yield from activated("systemd", deleted_files(*_UNITS, _ORDER_FILE, _DELAY_FILE), _RELOAD_SYSTEMD)
     yield from deleted_files(MEMBER_FILE, AGENT, f"{JOURNAL}/corosync", *([KEY, CONFIG] if report["config"] else []))
 
 
