@@ -238,6 +238,8 @@ def test_lab_is_stopped_after_the_terminal_was_closed(
 
 
 def test_priority_of_background_programs(tmp_path: Path) -> None:
-    is_low = "os.nice(0) >= 15 and (not group.exists() or ' nice 15' in group.read_text())"
-    wait = f"import os, pathlib\ngroup = pathlib.Path('/proc/self/autogroup')\nwhile not ({is_low}): pass"
-    assert Runner(tmp_path, tmp_path, niceness=15).run("x", [sys.executable, "-c", wait], limit=20) == 0
+    with Runner(tmp_path, tmp_path, niceness=15).started("x", ["sleep", "300"]) as process:
+        group = Path(f"/proc/{process.pid}/autogroup")
+        assert os.getpriority(os.PRIO_PROCESS, process.pid) >= 15
+        assert not group.exists() or " nice 15" in group.read_text()
+        process.kill()
