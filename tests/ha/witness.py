@@ -9,7 +9,6 @@ import hashlib
 import os
 import tempfile
 import threading
-import warnings
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
@@ -75,8 +74,7 @@ class Writer:
 
         eventually(has_written)
         assert self.sector(2) == "", f"{self.name} has read {self.sector(2)}, and writes {self.sector(1)}"
-        if stale := self.sector(3):
-            warnings.warn(f"The storage gave {self.name} old data ({stale}); see docs/ha-failures.md.", stacklevel=1)
+        assert self.sector(3) == "", f"{self.name} has read old data: {self.sector(3)}"
         assert self.lease_holders() == [self.host]
         eventually(lambda: self.cluster.defined_on(self.name) == [self.host])
 
