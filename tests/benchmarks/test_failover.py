@@ -16,7 +16,6 @@ from typing import Any
 
 import pytest
 
-from kvmlab.guests_tiny import CMDLINE
 from tests.benchmarks.support import Table
 from tests.ha.support import SETTINGS, Cluster, DirectLab, eventually
 from tests.integration.support.lab import Lab
@@ -36,16 +35,18 @@ DRILL = {"phase": "run", "failure": "power", "force": True, "timeout": 180}
 # A real server does not take CPU time from the others while it boots. This delay replaces its firmware.
 FIRMWARE = """mkdir -p /etc/systemd/system-generators; cd /etc/systemd/system-generators
 printf '#!/bin/sh\\n[ -e /run/sshd ] || sleep 6\\n' > firmware; chmod +x firmware"""
-# The other services of the guest need more than 2 s under emulation.
-ONLY_AGENT = """cat > /etc/rc <<'END'
-#!/bin/sh
-export PATH=/bin:/sbin:/usr/bin:/usr/sbin
-mount -t tmpfs tmpfs /run
-insmod /lib/modules/virtio_console.ko
-until [ -e /dev/vport*p1 ]; do :; done
-qemu-ga -d -p /dev/vport*p1 -f /run/agent.pid -t /run
-END
-sync; ls /lib/modules/virtio_console.ko"""
+# The boot of an emulated guest takes most of a failover, so the guests only mount their disk and start its agent.
+INIT = """mount -t devtmpfs dev /dev
+for module in $(cat /lib/modules/order); do insmod /lib/modules/$module; [ $module != virtio_blk.ko ] || break; done
+mount -t ext4 -o noatime /dev/vda2 /root; mount --move /dev /root/dev; cd /root
+insmod lib/modules/virtio_console.ko; until [ -e dev/vport*p1 ]; do :; done
+exec busybox chroot . /usr/sbin/qemu-ga -p dev/vport*p1 -f /dev/agent.pid -t /dev"""
+CMDLINE = (
+    "quiet cryptomgr.notests mitigations=off nokaslr norandmaps no_timer_check noreplace-smp init_on_alloc=0 "
+    "rodata=off lsm=capability audit=0 initcall_blacklist=tracer_init_tracefs,trace_eval_init,"
+    "ftrace_check_for_weak_functions,cubictcp_register,slab_sysfs_init,init_ima "
+    f'rdinit=/bin/sh -- -c "{"; ".join(INIT.splitlines())}"'
+)
 
 
 @pytest.fixture(scope="module")
@@ -59,10 +60,11 @@ def cluster(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Clus
         content = (SETTINGS.cache / "guests" / os.path.basename(path)).read_bytes()
         subprocess.run(created.lab.ssh("h1", "sh", "-c", f"cat > {path}"), input=content, check=True)
     disks = [{"name": "root", "cache": "none", "error_policy": "stop"}]
+    cpu = {"mode": "custom", "model": "qemu64"}
     for name, host in HOMES.items():
-        created.create(name, host, disks=disks, machine="pc", cmdline=CMDLINE, **boot)
+        created.create(name, host, disks=disks, machine="pc", cpu=cpu, cmdline=CMDLINE, **boot)
     for name in HOMES:
-        assert created.in_guest(name, ONLY_AGENT)
+        created.wait_for_guest(name)
     for host in created.hosts:
         created.shell(host, FIRMWARE)
     yield created
