@@ -22,7 +22,7 @@ from .._core.libs import etree
 from .._core.options import option
 from .._core.text import check_xml_text
 from .._core.xml import insert_after_siblings, parse_xml, remove_element
-from .._core.xml_diff import canonical, differences, elements
+from .._core.xml_compare import canonical, differences, elements
 from .live_methods import REQUIRES_RESTART
 from .metadata import VmMetadata, edit_metadata, read_metadata
 
