@@ -76,6 +76,24 @@ class PatternText(Text):
         return text
 
 
+class Uuid(PatternText):
+    """A UUID, normalized to lower case."""
+
+    def __init__(self, path: str, doc: str, **more: Any) -> None:
+        form, example = "[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}", "09b11c53-8b5c-4eeb-8f00-d84eaa0aaa4f"
+        super().__init__(path, doc, form, example, **more)
+
+    def parse(self, text: str, _node: Any) -> Any:
+        return text.lower()
+
+    def normalize(self, value: Any) -> Any:
+        text = super().normalize(value)
+        return text and text.lower()
+
+    def to_option(self, value: Any) -> Any:
+        return value if value and self.form.fullmatch(value) else None
+
+
 class Mac(Text):
     """A MAC address in lower case."""
 

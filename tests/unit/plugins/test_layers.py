@@ -70,3 +70,32 @@ def test_a_package_only_imports_packages_of_lower_layers(package: str) -> None:
         for imported in imported_packages(file)
     }
     assert {(file, imported) for file, imported in imports if imported not in allowed} == set()
+
+
+def imported_files(file: Path) -> Iterator[Path]:
+    """Yield the files of module_utils that a module or another of these files imports."""
+    for node in ast.walk(ast.parse(file.read_text(encoding="utf-8"))):
+        if isinstance(node, ast.ImportFrom):
+            names = (node.module or "").removeprefix("ansible_collections.kvmops.datacenter.plugins.").split(".")
+            path = (file.parents[node.level - 1] if node.level else MODULE_UTILS.parent).joinpath(*names)
+            candidates = [path.with_suffix(".py"), *(path / f"{alias.name}.py" for alias in node.names)]
+            yield from filter(Path.is_file, candidates)
+
+
+def payload(module: Path) -> set[Path]:
+    """Return the files that Ansible sends with a module."""
+    found: set[Path] = set()
+    new = {module}
+    while new:
+        found |= new
+        new = {imported for file in new for imported in imported_files(file)} - found
+    return found
+
+
+def test_only_modules_for_vms_and_templates_contain_the_schema_of_devices() -> None:
+    schema = MODULE_UTILS / "_domain_xml" / "devices" / "registry.py"
+    modules = {file.stem for file in MODULE_UTILS.parent.glob("modules/*.py") if schema in payload(file)}
+    assert modules == {
+        *("kvm_vm", "kvm_vm_info", "kvm_fleet", "kvm_migrate", "kvm_snapshot"),
+        *("kvm_template", "kvm_template_info"),
+    }

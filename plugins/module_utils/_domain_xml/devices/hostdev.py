@@ -11,9 +11,9 @@ from typing import Any
 
 from ..._core.composite_fields import Group
 from ..._core.errors import ValidationError
-from ..._core.field_types import Boolean, OnOff, PatternText, Text
+from ..._core.field_types import Boolean, OnOff, PatternText, Text, Uuid
 from ..._core.xml import Path, remove_all
-from .common import Rom, Uuid, boot_order_field
+from .common import Rom, boot_order_field
 from .device import Device, DeviceSpec, has_user_alias
 
 # The libvirt device type by identifying option, and the options that only one type supports.

@@ -12,13 +12,12 @@ from typing import Any
 
 from ..._core.composite_fields import ABSENT, KeyValueMap
 from ..._core.errors import ValidationError
-from ..._core.field_types import Boolean, Integer, OnOff, PositiveInteger, Text
+from ..._core.field_types import Boolean, Integer, OnOff, PositiveInteger, Text, Uuid
 from ..._core.fields import Element, Field, PropertyChange
 from ..._core.libs import etree, libvirt
 from ..._core.text import check_xml_text
 from ..._core.xml import Path, parse_xml, remove_all, remove_element, to_xml
 from ..live_methods import LIVE, LiveMethod
-from .common import Uuid
 
 _LAST_VLAN = 4095
 _MAC = Path("mac/@address")
