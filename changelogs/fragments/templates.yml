@@ -13,8 +13,8 @@ minor_changes:
     defaults are validated, and are only used when a VM is created.
   - >-
     kvm_template - create templates from the disk of a stopped VM (``vm``), and from volumes (``volume``), including
-    their backing chains. ``seal`` removes machine-specific data from the copy. The options of the VM become the
-    defaults of the template.
+    their backing chains. ``seal`` removes machine-specific data from the copy with virt-sysprep. The options of the
+    VM become the defaults of the template.
   - >-
     kvm_template_info - return in ``invalid`` why no VM can be created from a template: the image is missing or has
     another size, or a network or pool in the defaults does not exist. kvm_vm and kvm_fleet reject such templates.

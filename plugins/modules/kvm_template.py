@@ -37,7 +37,7 @@ requirements:
   - qemu-img on the host (C(qemu-utils) on Debian and Ubuntu, C(qemu-img) on others)
   - zstd on the host, for images compressed with it
   - gpgv on the host, for O(checksum_keyring)
-  - virt-sysprep (C(guestfs-tools)), or debugfs, e2fsck and partx, on the host for O(seal)
+  - virt-sysprep and virt-sparsify (C(guestfs-tools)) on the host, for O(seal)
 options:
   name:
     description: Name of the template. It can contain letters, digits, dots, dashes, and underscores.
@@ -144,9 +144,7 @@ options:
         DHCP leases, the state of cloud-init and its network configuration, persistent names of network interfaces, and
         the random seed.
       - Defaults to V(true) with O(vm), and to V(false) with O(volume).
-      - If virt-sysprep is not installed, debugfs is used. It only supports ext2, ext3, and ext4, without LVM or
-        encryption. Other images are rejected.
-      - debugfs parses the file systems of the guest as root. If you do not trust the guests, install virt-sysprep.
+      - Requires C(guestfs-tools) on the host. The image must contain a Linux system that is not encrypted.
       - In VMs created from the template, cloud-init generates new SSH host keys. Systems without cloud-init need
         another method.
       - Only used when the template is created.

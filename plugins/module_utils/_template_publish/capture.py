@@ -28,7 +28,7 @@ from .._storage.measuring import qemu_img
 from .._storage.state import VolumeState, refresh_active_pools, volume_state
 from .._storage.users import writer_of
 from .disk_source import DiskSource, DiskSourceSpec
-from .sealing import require_engine, seal
+from .sealing import require_sysprep, seal
 
 # Maximum length of a backing chain; a longer one is most likely a loop.
 _MAX_CHAIN_LENGTH = 200
@@ -61,7 +61,7 @@ def inspect_disk(host: Hypervisor, spec: DiskSourceSpec, template_source: Mappin
     if template_source is not None:
         return DiskSource(origin, spec)
     if spec.seal:
-        require_engine(spec.label)
+        require_sysprep(spec.label)
     try:
         path, format_name = _volume_disk(host, spec) if spec.pool else _vm_disk(host, spec)
     except NotFoundError as error:

@@ -44,7 +44,6 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_libvirt/streams.py:_private_file open",
         "module_utils/_libvirt/streams.py:download_file truncate",
         "module_utils/_template_publish/installer.py:create_empty_image qemu-img create",
-        "module_utils/_template_publish/sealing.py:_overwrite_blocks open",
         "plugin_utils/_atomic_download.py:_delete_partial os.unlink",
     },
     "a file on the control node that the user specified as the destination": {

@@ -180,7 +180,7 @@ class Host(Hypervisor):
 @pytest.fixture
 def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
     monkeypatch.setattr(locks, "lock_file", lambda: str(tmp_path / "lock"))
-    monkeypatch.setattr(capture, "require_engine", lambda _label: "debugfs")
+    monkeypatch.setattr(capture, "require_sysprep", lambda _label: None)
     directory = tmp_path / "pool"
     directory.mkdir()
     (directory / "base.raw").write_bytes(b"below" * MIB + bytes(3 * MIB))
@@ -217,7 +217,7 @@ def test_only_the_copy_is_sealed(host: Host, tmp_path: Path, monkeypatch: pytest
     sealed: list[str] = []
 
     def seal(_host: Any, label: str, path: str, _timeout: int) -> None:
-        """Replace the real function, which is tested in test_sealing.py."""
+        """Replace the real function, which is tested in the lab."""
         sealed.append(label)
         with open(path, "r+b") as file:
             file.write(b"SEALED")
