@@ -41,7 +41,7 @@ from .._storage.state import (
     volume_state,
 )
 from .._template.library import Template, expected_template
-from .deletions import Deletions
+from .kept_volumes import Deletions
 from .template_health import check_template
 
 if TYPE_CHECKING:

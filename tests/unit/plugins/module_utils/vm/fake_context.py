@@ -28,7 +28,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool_ty
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.state import VolumeState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library import Template
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes import WriteSeed
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.deletions import Deletions
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.kept_volumes import Deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.nics import FixedAddresses
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.plan import plan_vm
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.plan_context import PlanContext
