@@ -146,6 +146,10 @@ def test_the_drill_finds_the_bmc_of_another_machine(cluster: Cluster) -> None:
     run_lab("up", "--hosts=4")
     boots = cluster.boots()
     try:
+        run_lab("stop", "h4")
+        refused = cluster.play("ha", devices(h3=[fence_device("h4"), {**fence_device("h3"), "level": 2}]), code=2)
+        assert "it controls another machine" in refused.failures()[0]
+        run_lab("start", "h4")
         cluster.play("ha", devices(h3=[fence_device("h4")]))
         result = cluster.run("h1", "kvm_ha_drill", phase="run", failure="power", host="h3", force=True, timeout=1)
         assert "has turned off another machine (it was turned on again)" in result["problems"][0]

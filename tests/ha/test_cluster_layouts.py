@@ -95,6 +95,7 @@ def test_two_hosts_with_and_without_a_quorum_device(hosts: Cluster) -> None:
     assert hosts.shell("h3", "corosync-qnetd-tool -lv").count("Yes (client certificate verified)") == 2
     assert "pcmk_delay_base" not in hosts.shell("h1", "cibadmin --query --scope resources")
     assert is_unchanged(hosts.play("ha", example("kvm_ha_quorum_device")))
+    assert "h1 would fence the other host" in hosts.modules("h2", "kvm_ha_drill", **drill)["msg"]
     # h1 needs the vote to fence h2, which turns it on again.
     run_lab("kill", "h2")
     hosts.wait_until_healthy()

@@ -268,6 +268,11 @@ def test_firmware_variables_and_tpm_state_follow_the_vm(cluster: Cluster) -> Non
 @pytest.mark.soak
 def test_host_is_lost_while_it_changes_a_vm(cluster: Cluster) -> None:
     interrupt_shutdown(cluster)
+    cluster.shell("h1", "pcs cluster stop")
+    eventually(lambda: not any(info(cluster)["nodes"]["h1"].values()))
+    assert "still runs on h1" in error_of(cluster, "h2", "kvm_ha", vm="db01", state="running", maintenance=False)
+    cluster.shell("h1", "pcs cluster start")
+    cluster.wait_until_healthy()
     cluster.shell("h1", "systemctl disable corosync pacemaker")
     run_lab("kill", "h1")
     eventually(lambda: not any(info(cluster)["nodes"]["h1"].values()))

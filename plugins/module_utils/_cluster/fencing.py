@@ -18,7 +18,7 @@ from .._core.hypervisor import Hypervisor
 from .._core.text import HIDDEN
 from .._core.xml import parse_xml
 from .._ha.cib import read_cib
-from .layout import Layout
+from .layout import Layout, refuse
 
 Device = Mapping[str, Any]
 # The IDs of the devices of the collection begin with this. Other devices are never changed.
@@ -30,6 +30,7 @@ _HELPERS = ("fence_kdump", "fence_heuristics_ping")
 _BMCS = ("fence_ipmilan", "fence_redfish", "fence_ilo", "fence_idrac", "fence_imm")
 _SECRETS = {"password", "passwd", "snmp_priv_passwd", "hexadecimal_kg"}
 _IS_OFF, _TIMED_OUT = 2, 124
+_OTHER_MACHINE = "it reports that the host is off, so it controls another machine"
 
 
 def parameters(device: Device) -> dict[str, str]:
@@ -81,8 +82,8 @@ def probe_devices(host: Hypervisor, layout: Layout, name: str, devices: Sequence
         for number, device in enumerate(own, 1):
             label = f"{number} ({device['agent']})"
             error = call_agent(host, device, node, layout.timeouts.fencing)
-            fences = device["agent"] not in _HELPERS
-            yield {**result, "device": label, "level": device["level"], "error": error, "fences": fences}
+            flags = {"fences": device["agent"] not in _HELPERS, "is_wrong": error == _OTHER_MACHINE}
+            yield {**result, "device": label, "level": device["level"], "error": error, **flags}
         # The levels of a host with devices of the collection contain no others.
         for label in other_devices(host, node) if layout.members[name]["nodes"] and not own else ():
             error = "its monitor failed" if host.run_unchecked(["stonith_admin", "--query", label])[0] else ""
@@ -121,7 +122,7 @@ def call_agent(host: Hypervisor, device: Device, node: str, timeout: float, acti
     if code == _TIMED_OUT:
         return f"no answer within {timeout:g} s"
     if values["action"] == "status" and code == _IS_OFF:
-        return "it reports that the host is off, so it controls another machine"
+        return _OTHER_MACHINE
     output = err or out
     for secret in filter(None, (device["secrets"] or {}).values()):
         output = output.replace(str(secret), HIDDEN)
@@ -130,7 +131,10 @@ def call_agent(host: Hypervisor, device: Device, node: str, timeout: float, acti
 
 
 def fencing_problems(layout: Layout) -> tuple[list[str], list[str]]:
-    """Return the messages for devices that failed, and for hosts without a level in which all devices work."""
+    """Return the messages for devices that failed, and for hosts without a level in which all devices work.
+
+    Raise ValidationError for a device of another machine. Fencing would succeed with it, while the host still runs.
+    """
     results = [
         {**result, "host": list(layout.members)[result["host"]], "tester": name}
         for name, report in layout.members.items()
@@ -144,6 +148,7 @@ def fencing_problems(layout: Layout) -> tuple[list[str], list[str]]:
         for r in results
         if r["error"]
     ]
+    refuse(devices if any(result.get("is_wrong") for result in results) else [])
     unprotected = ", ".join(name for name in layout.members if name not in protected and not layout.settings["sbd"])
     message = (
         f"Without working fencing, the VMs of {unprotected} cannot be restarted safely; set kvm_ha_fence_devices for "

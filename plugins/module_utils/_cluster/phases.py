@@ -23,7 +23,7 @@ from .layout import Layout, compute_layout, refuse
 from .node import needs_key, plan_configuration, plan_leave, plan_start
 from .quorum_device import PORT, plan_step, result_of_step
 from .report import Report, package_facts, read_key, read_nodes, read_report
-from .resources import EMPTY_CIB, plan_resources
+from .resources import EMPTY_CIB, fencing_warnings, plan_resources
 from .sbd import check_watchdog, plan_host_watchdog, require_headers, require_slots
 
 Params = Mapping[str, Any]
@@ -56,7 +56,11 @@ def run_phase(host: Hypervisor, params: Params, dry_run: bool) -> Outcome:
         elif name in layout.members:
             if not dry_run:
                 require_headers(layout)
-            plan.changes += plan_start(host, layout) if phase == "start" else _resources(host, params, layout, dry_run)
+            plan = (
+                Plan(name, list(plan_start(host, layout)))
+                if phase == "start"
+                else _resources(host, params, layout, dry_run)
+            )
         return apply_plan(host, plan, dry_run)
 
 
@@ -141,12 +145,13 @@ def _configure(host: Hypervisor, params: Params, layout: Layout, report: Report)
     return plan_configuration(host, layout, report, base64.b64decode(params["key"] or ""), params["resource_agent"])
 
 
-def _resources(host: Hypervisor, params: Params, layout: Layout, dry_run: bool) -> Iterable[Change]:
+def _resources(host: Hypervisor, params: Params, layout: Layout, dry_run: bool) -> Plan:
     if not dry_run:
         _wait_until_online(host, layout, params["timeout"])
         require_slots(host, layout)
     cib = parse_xml(EMPTY_CIB) if dry_run and not layout.leader["nodes"] else read_cib(host)
-    return plan_resources(cib.find("configuration"), layout, params["fence_devices"])
+    arguments = cib.find("configuration"), layout, params["fence_devices"]
+    return Plan(params["name"], list(plan_resources(*arguments)), warnings=list(fencing_warnings(*arguments)))
 
 
 def _wait_until_online(host: Hypervisor, layout: Layout, timeout: int) -> None:

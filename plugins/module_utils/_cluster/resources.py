@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import copy
 import math
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
@@ -26,6 +27,7 @@ from .sbd import LEVEL, disk_devices, is_diskless, sbd_properties
 # The ID of properties that only apply until all hosts of a new cluster are online.
 SETUP_PROPERTIES = "kvmops-setup"
 _REMOVAL_ATTEMPTS = 200
+_OTHER_DELAYS = ".//nvpair[@name='pcmk_delay_max' or @name='priority-fencing-delay']"
 EMPTY_CIB = "<cib><configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>"
 
 
@@ -98,6 +100,30 @@ def plan_resources(current: Any, layout: Layout, devices: Sequence[Device]) -> I
     for node in current.xpath("nodes/node[not(@type) or @type='member']"):
         if node.get("id") not in numbers and node.get("uname") not in members:
             yield RemoveNode(node.get("uname"))
+
+
+def delayed_nodes(configuration: Any) -> set[str]:
+    """Return the nodes whose fence devices wait. Such a node survives if two nodes fence each other."""
+    nodes = set()
+    for device in configuration.iterfind("resources//primitive[@class='stonith']"):
+        values = values_of(device, "instance_attributes")
+        if any(values.get(name, "0").strip("0s") for name in ("pcmk_delay_base", "delay")):
+            nodes.update(values.get("pcmk_host_list", "").replace(",", " ").split())
+            nodes.update(re.findall(r"([^\s;:=]+)[:=]", values.get("pcmk_host_map", "")))
+    return nodes
+
+
+def fencing_warnings(current: Any, layout: Layout, devices: Sequence[Device]) -> Iterator[str]:
+    """Yield a warning if two hosts can fence each other at the same time, with devices that they already had."""
+    desired = copy.deepcopy(current)
+    configure(desired, layout, [*devices, *disk_devices(layout)])
+    has_devices = desired.find("resources//primitive[@class='stonith']") is not None
+    has_delay = delayed_nodes(desired) or desired.xpath(_OTHER_DELAYS)
+    if layout.config.find("quorum").values.get("two_node") == "1" and has_devices and not has_delay:
+        yield (
+            "If the two hosts lose their connection, they can turn each other off; delay the fencing of one with "
+            "'pcs stonith update DEVICE pcmk_delay_base=5s', or set kvm_ha_quorum_device."
+        )
 
 
 def _overloads(configuration: Any, layout: Layout) -> Iterator[str]:

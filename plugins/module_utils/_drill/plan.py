@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from .._cluster.corosync import CONFIG, parse_config, quorum_address
+from .._cluster.corosync import CONFIG, Section, nodes_of, parse_config, quorum_address
 from .._cluster.quorum_device import is_connected
+from .._cluster.resources import delayed_nodes
 from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor, connect
@@ -92,13 +93,31 @@ def choose_hosts(xml: Any, params: Mapping[str, Any]) -> tuple[str, str]:
     return failing, min(others)
 
 
+def check_split(config: Section, configuration: Any, failing: str) -> None:
+    """Raise ValidationError unless the other of two hosts survives when they lose their connection."""
+    nodes, quorum = nodes_of(config), config.find("quorum")
+    if len(nodes) != 2:
+        return
+    if quorum.values.get("two_node") == "1":
+        survivors = delayed_nodes(configuration)
+    else:
+        rule = quorum.find("device").find("net").values.get("tie_breaker", quorum.values.get("auto_tie_breaker_node"))
+        by_id = {node.values.get("nodeid", "0"): name for name, node in nodes.items()}
+        first = {None: min, "lowest": min, "highest": max}.get(rule)
+        survivors = {by_id.get(first(by_id, key=int) if first else str(rule), "")}
+    if survivors == {failing}:
+        raise ValidationError(f"{failing} would fence the other host, because it wins a tie; choose that host.")
+    if survivors != set(nodes) - {failing}:
+        raise ValidationError("Either host could fence the other; set pcmk_delay_base for the device of one host.")
+
+
 def _check_survivors(host: Hypervisor, configuration: Any, failing: str, failure: str) -> None:
     """Raise ValidationError if the failure of a host would also affect the others."""
-    if failure in ("power", "link") and quorum_address(parse_config(read_text(CONFIG))) and not is_connected(host):
+    config = parse_config(read_text(CONFIG))
+    if failure in ("power", "link") and quorum_address(config) and not is_connected(host):
         raise ValidationError("The quorum device does not vote, so the drill could stop all VMs; repair it first.")
-    delayed = ".//*[nvpair/@name='pcmk_delay_base']/nvpair[@name='pcmk_host_list']/@value"
-    if failure == "link" and failing in configuration.xpath(delayed):
-        raise ValidationError(f"{failing} would fence the other host, because it has a fence delay; choose that host.")
+    if failure == "link":
+        check_split(config, configuration, failing)
 
 
 def plan_drill(host: Hypervisor, member: Member, params: Mapping[str, Any]) -> Drill:

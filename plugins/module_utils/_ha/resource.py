@@ -6,16 +6,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.errors import KvmError, NotFoundError, ValidationError
-from .._core.hypervisor import Hypervisor
+from .._core.hypervisor import Hypervisor, connect, libvirt_errors
 from .._core.locks import lock_objects
 from .._core.plan import Change, Outcome, Plan, Resource, converge, errors_of
+from .._core.timeout import call_with_timeout
 from .._core.xml import parse_xml
 from .._domain_xml.metadata import read_metadata
 from .checks import device_problems, live_problems, refuse
@@ -26,6 +27,7 @@ from .spec import HaSpec
 from .state import cluster_facts, probe, wait_until_idle
 
 _INACTIVE = 2  # VIR_DOMAIN_XML_INACTIVE
+_CONNECT_SECONDS = 30
 _POWER_STATES = ("running", "stopped")
 
 
@@ -62,6 +64,20 @@ def _new_vm(cluster: Cluster, name: str) -> ClusterVm | None:
     return ClusterVm(name, domain.UUIDString(), "running" if domain.isActive() else "stopped", memory_of(xml))
 
 
+def _still_runs(member: Member, vm: ClusterVm) -> bool:
+    """Return whether the node that holds a VM answers, and runs it. A node is not fenced if it leaves the cluster."""
+
+    @libvirt_errors(vm.held_by)
+    def is_active() -> bool:
+        with connect(member.peers[vm.held_by]["uri"]) as peer:
+            domain = peer.domain(vm.name)
+            return domain is not None and bool(domain.isActive())
+
+    with suppress(KvmError):
+        return vm.held_by in member.peers and call_with_timeout(_CONNECT_SECONDS, is_active, "")
+    return False
+
+
 def _unheld(cluster: Cluster, vm: ClusterVm, spec: HaSpec) -> ClusterVm:
     """Return a VM that no module changes. If its host has failed during a change, only the user can decide this."""
     if not vm.held_by:
@@ -70,6 +86,8 @@ def _unheld(cluster: Cluster, vm: ClusterVm, spec: HaSpec) -> ClusterVm:
     # On this host, the lock of the VM excludes a running task.
     has_left = vm.held_by == cluster.member.node != cluster.member.host_of(vm.uuid)
     if spec.options.get("maintenance") is False and (is_lost or has_left):
+        if is_lost and _still_runs(cluster.member, vm):
+            refuse(vm.name, [f"still runs on {vm.held_by}; run 'pcs cluster start' there, and repeat the task there"])
         return replace(vm, held_by="")
     raise ValidationError(
         f"VM '{vm.name}' is being changed on {vm.held_by}; wait for that task, or run it again if it was interrupted. "

@@ -14,6 +14,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.layout 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.spec import cluster_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.timeouts import compute_timeouts
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from ansible_collections.kvmops.datacenter.plugins.module_utils._drill.plan import check_split
 from lxml import etree
 
 ONLINE = {"online": True}
@@ -138,6 +139,64 @@ def test_all_devices_of_a_level_must_work(level: int, is_refused: bool) -> None:
     tests = [good, {**good, "host": 1}, {**good, "level": level, "error": "dead"}]
     devices, hosts = fencing.fencing_problems(compute_layout(reports("12", last={"fence_tests": tests})))
     assert (len(devices), bool(hosts)) == (1, is_refused)
+
+
+def test_a_device_of_another_machine_is_refused_although_another_level_works() -> None:
+    good = {"host": 0, "device": "2", "level": 2, "error": "", "fences": True}
+    tests = [good, {**good, "host": 1}, {**good, "device": "1", "level": 1, "error": "off", "is_wrong": True}]
+    with pytest.raises(ValidationError, match="h1: Fence device 1 does not work"):
+        fencing.fencing_problems(compute_layout(reports("12", last={"fence_tests": tests})))
+
+
+def with_existing_device(**options: str) -> Any:
+    configuration = etree.fromstring(resources.EMPTY_CIB)[0]
+    device = etree.SubElement(configuration.find("resources"), "primitive", {"id": "old", "class": "stonith"})
+    attributes = etree.SubElement(device, "instance_attributes")
+    for name, value in options.items():
+        etree.SubElement(attributes, "nvpair", name=name, value=value)
+    return configuration
+
+
+@pytest.mark.parametrize(
+    ("hosts", "options", "devices", "warnings"),
+    [
+        ("12", {"pcmk_host_list": "h1"}, [], 1),
+        ("12", {"pcmk_host_list": "h1", "delay": "0"}, [], 1),
+        ("12", {"pcmk_host_map": "h1:3", "delay": "10"}, [], 0),
+        ("12", {"pcmk_delay_max": "10"}, [], 0),
+        ("12", {}, [DEVICE], 0),
+        ("123", {}, [], 0),
+    ],
+)
+def test_two_hosts_need_a_fence_delay(hosts: str, options: dict[str, str], devices: list[Any], warnings: int) -> None:
+    layout = compute_layout(reports(hosts))
+    assert len(list(resources.fencing_warnings(with_existing_device(**options), layout, devices))) == warnings
+
+
+@pytest.mark.parametrize(
+    ("device", "rule", "options", "survivor"),
+    [
+        (None, "", {"pcmk_host_list": "h2", "pcmk_delay_base": "5s"}, "h2"),
+        (None, "", {"pcmk_host_map": "h1:3", "delay": "5"}, "h1"),
+        (None, "", {"pcmk_host_list": "h1"}, None),
+        (None, "", {"pcmk_host_list": "h1,h2", "delay": "5"}, None),
+        ("10.0.0.9", "", {}, "h1"),
+        ("10.0.0.9", "highest", {}, "h2"),
+        ("10.0.0.9", "2", {}, "h2"),
+    ],
+)
+def test_a_drill_only_disconnects_the_host_that_loses_a_tie(
+    device: str | None, rule: str, options: dict[str, str], survivor: str | None
+) -> None:
+    config = compute_layout(reports("12", quorum_device=device)).config
+    if rule:
+        config.find("quorum").find("device").find("net").values["tie_breaker"] = rule
+    for failing in ("h1", "h2"):
+        if survivor in (failing, None):
+            with pytest.raises(ValidationError, match="wins a tie" if survivor else "Either host"):
+                check_split(config, with_existing_device(**options), failing)
+        else:
+            check_split(config, with_existing_device(**options), failing)
 
 
 def test_a_new_password_is_planned_but_not_shown() -> None:
