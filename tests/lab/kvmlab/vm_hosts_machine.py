@@ -70,7 +70,8 @@ def command_line(machine: Machine, loader: Path) -> list[str]:
     argv = ["-name", machine.name, "-machine", "q35", "-accel", "tcg,thread=multi,tb-size=256"]
     # QEMU can emulate SVM, but KVM is not tested with it. With 5-level paging (la57), Linux 6.1.195 replaces the paths
     # in /proc/self/mountinfo with "xxx", so that systemd cannot mount file systems.
-    argv += ["-cpu", "max,svm=off,la57=off"]
+    # The other features are slow under emulation.
+    argv += ["-cpu", "max,svm=off,la57=off,erms=off,smap=off,mpx=off,pku=off"]
     argv += ["-smp", str(VCPUS), "-m", str(MEMORY_MIB), "-display", "none", "-nodefaults", "-rtc", "base=utc"]
     argv += ["-kernel", str(loader), "-device", "intel-iommu,intremap=off"]
     for disk in ("root", "a", "b"):
