@@ -15,7 +15,7 @@ from pathlib import Path
 from kvmlab import network
 from kvmlab.cgroups import Group
 from kvmlab.errors import LabError
-from kvmlab.hosts import PACKAGE, program_environment
+from kvmlab.hosts import PACKAGE, power_group, program_environment
 from kvmlab.run import wait_for
 from kvmlab.settings import Host, Lab
 
@@ -57,10 +57,15 @@ mc_enable 0x20
 
 
 def chassis_script(host: Host) -> str:
-    """Return the script that ipmi_sim runs to read and change the power state of the host."""
+    """Return the script that ipmi_sim runs to read and change the power state of the host.
+
+    It reads the state itself, because a fence agent asks several times, and Python would delay each answer.
+    """
+    processes = shlex.quote(str(power_group(host).directories[0] / "cgroup.procs"))
+    get_power = f"if read -r _pid 2>/dev/null <{processes}; then echo power:1; else echo power:0; fi; exit"
     settings = {"PYTHONPATH": str(PACKAGE), "KVMOPS_LAB_NAME": host.lab.name, "KVMOPS_LAB_CACHE": str(host.lab.cache)}
     argv = ["env", *(f"{key}={value}" for key, value in settings.items()), sys.executable, "-m", "kvmlab.chassis"]
-    return f'#!/bin/sh\nexec {shlex.join([*argv, host.name])} "$@"\n'
+    return f'#!/bin/sh\nif [ "$*" = "get power" ]; then {get_power}; fi\nexec {shlex.join([*argv, host.name])} "$@"\n'
 
 
 def group(host: Host) -> Group:

@@ -92,9 +92,14 @@ def _namespaced_pids(pid: str) -> list[str]:
     return next((line.split()[1:] for line in lines if line.startswith("NSpid:")), [])
 
 
+def power_group(host: Host) -> Group:
+    """Return the group of the supervisor, which has processes while the host is on."""
+    return Group(host.lab, f"{host.name}-power")
+
+
 def is_on(host: Host) -> bool:
     """Return whether the host is running or starting."""
-    return bool(Group(host.lab, f"{host.name}-power").members())
+    return bool(power_group(host).members())
 
 
 def switch_on(host: Host) -> None:
