@@ -98,11 +98,14 @@ def test_failover(cluster: Cluster, table: Table, profile: str, capsys: pytest.C
     cluster.wait_until_healthy()
     runs = []
     for number in range(RUNS):
-        host = cluster.hosts[number % 3]
+        # The coordinator is the oldest host, so a fixed order would always cause an election.
+        coordinator = cluster.status().find("summary/current_dc").get("name")
+        host = [coordinator, *sorted(set(cluster.hosts) - {coordinator})][number % 3]
         runs.append(fail_over(cluster, host))
         times = ", ".join(f"{text} {runs[-1][phase]:.1f} s" for phase, text in PHASES.items())
         with capsys.disabled():
-            print(f"\n{profile} {number + 1}/{RUNS}, {host}: {times}", end="", flush=True)
+            role = " (coordinator)" if host == coordinator else ""
+            print(f"\n{profile} {number + 1}/{RUNS}, {host}{role}: {times}", end="", flush=True)
     medians = {phase: statistics.median(run[phase] for run in runs) for phase in PHASES}
     for phase, text in PHASES.items():
         seconds = [run[phase] for run in runs]
