@@ -212,6 +212,8 @@ def _copy_sources(sources: Path, tree: Path) -> None:
 
 def _write_accounts(tree: Path) -> None:
     (tree / "etc/hostname").write_text("tiny\n")
+    # Without this file, libguestfs finds no operating system in a guest that has never booted.
+    (tree / "etc/hosts").write_text("127.0.0.1 localhost\n")
     (tree / "etc/passwd").write_text("root:x:0:0:root:/root:/bin/sh\n")
     (tree / "etc/group").write_text("root:x:0:\ntty:x:5:\n")
     (tree / "etc/shells").write_text("/bin/sh\n")
