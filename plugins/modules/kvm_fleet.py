@@ -189,11 +189,11 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
-    bulk_result,
     connection_options,
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import OtherHosts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.purge import check_moved, specs_to_purge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.resource import (
     converge_vms,

@@ -71,12 +71,12 @@ plan:
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
-    ListModule,
     connection_options,
     module_result,
     timeout_option,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.options import argument
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import ListModule
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.resource import converge_resources
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.spec import RESOURCE_OPTIONS, HaSpec
 

@@ -59,9 +59,9 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     KvmModule,
     connection_options,
     module_result,
-    single_result,
     timeout_option,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.standby import converge_standby
 
 

@@ -284,7 +284,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.query import apply_query, query_option
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host.cpu import baseline
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.capabilities import baseline
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.state import read_host
 
 

@@ -102,8 +102,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     KvmModule,
     connection_options,
     module_result,
-    single_result,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.machine import local_machine
 from ansible_collections.kvmops.datacenter.plugins.module_utils._watchdog.plan import configure_watchdog
 from ansible_collections.kvmops.datacenter.plugins.module_utils._watchdog.spec import watchdog_options

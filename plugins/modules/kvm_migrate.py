@@ -297,10 +297,10 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
-    bulk_result,
     connection_options,
     module_result,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._disk_move.resource import converge_moves
 from ansible_collections.kvmops.datacenter.plugins.module_utils._disk_move.spec import (
     disk_move_options,

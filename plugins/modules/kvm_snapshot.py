@@ -202,10 +202,10 @@ from datetime import datetime, timezone
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
-    bulk_result,
     connection_options,
     module_result,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot.resource import converge_snapshots
 from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot.spec import snapshot_options, snapshot_specs
 

@@ -436,8 +436,9 @@ errors:
 
 from ..module_utils._core.check_mode import AssumedObjects
 from ..module_utils._core.hypervisor import connect
-from ..module_utils._core.module import ListModule, connection_options, module_result
+from ..module_utils._core.module import connection_options, module_result
 from ..module_utils._core.other_hosts import OtherHosts, deletion_options
+from ..module_utils._core.resource_module import ListModule
 from ..module_utils._template_publish.resource import converge_templates
 from ..module_utils._template_publish.spec import TemplateSpec, template_options
 

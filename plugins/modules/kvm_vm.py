@@ -134,9 +134,9 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     KvmModule,
     connection_options,
     module_result,
-    single_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import OtherHosts, deletion_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.argument_spec import vm_arguments
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.resource import converge_vms
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.spec import VmSpec

@@ -412,13 +412,10 @@ from typing import Any
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
-    ListModule,
-    connection_options,
-    module_result,
-)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import connection_options, module_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import OtherHosts, deletion_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import converge
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import ListModule
 from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_ref import ImageRef
 from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.download import staged_files
 from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.plan import VOLUME

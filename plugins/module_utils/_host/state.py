@@ -17,9 +17,8 @@ from .._libvirt.domain_status import all_statuses
 from .._libvirt.maintenance import read_maintenance
 from .._network.state import network_facts, network_state
 from .._pool.state import pool_facts, pool_state
-from .capabilities import capabilities_facts, version_text
+from .capabilities import capabilities_facts, host_cpu, version_text
 from .certificate import certificate_days
-from .cpu import host_cpu
 
 _STATES = ("running", "paused", "saved", "stopped")
 _ALL_CELLS = -1  # VIR_NODE_MEMORY_STATS_ALL_CELLS

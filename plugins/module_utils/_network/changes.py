@@ -15,7 +15,8 @@ from .._core.hypervisor import Hypervisor
 from .._core.libs import libvirt
 from .._core.plan import NOW, Change, PlanEntry
 from .._core.xml import parse_xml, to_xml
-from .._libvirt.objects import Start, inactive_xml
+from .._libvirt.changes import Start
+from .._libvirt.objects import inactive_xml
 from .addresses import address_position
 from .entries import HOST, NAME, RANGE, Entry, entry_node, find_node
 from .guest_ports import connect_ports

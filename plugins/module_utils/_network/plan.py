@@ -16,8 +16,8 @@ from .._core.hypervisor import Hypervisor
 from .._core.libs import etree
 from .._core.plan import NEXT_BOOT, NOW, Change, Plan, Resource
 from .._core.xml import to_xml
+from .._libvirt.changes import MakePersistent, SetAutostart, Start, Stop, Undefine
 from .._libvirt.domains import running_domain_xml
-from .._libvirt.objects import MakePersistent, SetAutostart, Start, Stop, Undefine
 from .addresses import addresses_in
 from .changes import DefineNetwork, EditNetwork, Restart
 from .definition import Definition, mode_of, own_bridge

@@ -17,8 +17,7 @@ from .._core.plan import Change, PlanEntry
 from .._core.xml import parse_xml, to_xml
 from .._libvirt.objects import inactive_xml
 from .._storage.gate import unused
-from .source import PoolSource
-from .spec import PoolTarget
+from .definition import PoolSource, PoolTarget
 from .state import POOLS
 
 _ALREADY_BUILT = 76  # VIR_ERR_STORAGE_POOL_BUILT

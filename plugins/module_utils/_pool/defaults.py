@@ -10,7 +10,7 @@ from typing import Any
 
 from .._core.errors import ValidationError
 from .._core.plan import Change
-from .._storage.pool_types import AUTO_FORMATS, NO_OVERWRITE, PoolType, option_names
+from .._libvirt.pool_types import AUTO_FORMATS, NO_OVERWRITE, PoolType, option_names
 from .changes import BuildPool
 from .spec import PoolSpec
 

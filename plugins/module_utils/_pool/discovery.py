@@ -12,7 +12,7 @@ from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor, libvirt_errors
 from .._core.libs import etree
 from .._core.xml import parse_xml, to_xml
-from .source import PoolSource
+from .definition import PoolSource
 
 # Pool types with discovery, and the options that each supports. `host` is required if it is supported.
 DISCOVERY_OPTIONS: Mapping[str, tuple[str, ...]] = {

@@ -12,14 +12,14 @@ from .._core.errors import ValidationError
 from .._core.fields import PropertyChange
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Change, Plan, Resource
-from .._libvirt.objects import MakePersistent, SetAutostart, Start, Stop, Undefine
-from .._storage.pool_types import POOL_TYPES
+from .._libvirt.changes import MakePersistent, SetAutostart, Start, Stop, Undefine
+from .._libvirt.pool_types import POOL_TYPES
 from .._storage.state import refresh
 from .._storage.users import pool_in_use_by, pool_referrers
 from .changes import DefinePool, EditPool
 from .defaults import new_source, new_target, plan_build
-from .source import PoolSource
-from .spec import PoolSpec, PoolTarget
+from .definition import PoolSource, PoolTarget
+from .spec import PoolSpec
 from .state import POOLS, PoolState, other_pools, pool_facts, read_pool
 from .validation import check_edits, check_new, check_target, check_type
 

@@ -1,47 +1,21 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Options of a storage pool, and the XML elements that they set. Source: https://libvirt.org/formatstorage.html."""
+"""Options of a storage pool, and its desired state."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from dataclasses import field
 from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
-from .._core.field_types import Integer, Text
-from .._core.fields import Element
 from .._core.names import check_name
-from .._storage.pool_types import POOL_TYPES, PoolType
-from .source import Directory, PoolSource
+from .._libvirt.pool_types import POOL_TYPES, PoolType
+from .definition import PoolSource, PoolTarget
 
 STATES = ("present", "active", "inactive", "absent")
-
-
-class FileMode(Text):
-    """Permissions of a directory as octal digits."""
-
-    def normalize(self, value: Any) -> Any:
-        """Return the mode as four octal digits. Raise ValidationError for numbers that YAML has already converted."""
-        text = str(value)
-        if not re.fullmatch(r"0[0-7]{3}", text):
-            raise ValidationError(
-                f"{self.name} '{text}' is not a valid file mode; use four octal digits in quotes, such as '0711'."
-            )
-        return text
-
-
-class PoolTarget(Element):
-    """Location of a pool on the host, and the owner and mode of its directory."""
-
-    tag = "pool"
-    target = Directory("target/path")
-    mode = FileMode("target/permissions/mode")
-    owner = Integer("target/permissions/owner", most=2**32 - 2)
-    group = Integer("target/permissions/group", most=2**32 - 2)
 
 
 def pool_options() -> dict[str, Any]:

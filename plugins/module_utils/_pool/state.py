@@ -13,9 +13,8 @@ from .._core.hypervisor import Hypervisor
 from .._core.units import MIB, format_size
 from .._core.xml import parse_xml
 from .._libvirt.objects import ObjectType, inactive_xml
-from .._storage.pool_types import POOL_TYPES
-from .source import PoolSource
-from .spec import PoolTarget
+from .._libvirt.pool_types import POOL_TYPES
+from .definition import PoolSource, PoolTarget
 
 POOLS = ObjectType(
     "pool",

@@ -10,7 +10,7 @@ from typing import Any
 
 from .._core.errors import ValidationError
 from .._core.fields import PropertyChange
-from .._storage.pool_types import AUTO_FORMATS, POOL_TYPES, PoolType, option_names
+from .._libvirt.pool_types import AUTO_FORMATS, POOL_TYPES, PoolType, option_names
 from .defaults import fixed_target
 from .spec import PoolSpec
 from .state import PoolState

@@ -18,7 +18,7 @@ from .._core.libs import etree, libvirt
 from .._core.plan import Change, PlanEntry
 from .._core.units import format_size
 from .._core.xml import to_xml
-from .._domain_xml.secret_reference import secret_key
+from .._libvirt.secret_reference import secret_key
 from .formats import detected_format, is_here, misread, record_format
 from .gate import (
     create_volume,

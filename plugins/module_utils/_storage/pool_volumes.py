@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor
-from .pool_types import POOL_TYPES, PoolType
+from .._libvirt.pool_types import POOL_TYPES, PoolType
 from .state import pool_tree
 
 

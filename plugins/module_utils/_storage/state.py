@@ -15,7 +15,7 @@ from .._core.hypervisor import NO_STORAGE_POOL, NO_STORAGE_VOL, OPERATION_INVALI
 from .._core.libs import etree, libvirt
 from .._core.wait import wait_for
 from .._core.xml import parse_xml
-from .pool_types import POOL_TYPES
+from .._libvirt.pool_types import POOL_TYPES
 
 # Errors of a refresh while libvirt builds a volume in the pool; 1 is VIR_ERR_INTERNAL_ERROR.
 _BUSY = (1, OPERATION_INVALID)

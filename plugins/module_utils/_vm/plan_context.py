@@ -23,12 +23,12 @@ from .._domain_xml.devices.interface import mac_of
 from .._libvirt.domains import all_domain_xml
 from .._libvirt.filters import BASE, GROUP, combination, filters_bridges, plan_filter, read_filter
 from .._libvirt.maintenance import in_maintenance
+from .._libvirt.pool_types import POOL_TYPES, PoolType
 from .._network.ports import Port, read_port
 from .._osinfo.requirements import OsRequirements, os_requirements
 from .._storage.formats import known_format
 from .._storage.in_use import Use, image_use
 from .._storage.kept_disks import kept_disks
-from .._storage.pool_types import POOL_TYPES, PoolType
 from .._storage.state import (
     VolumeState,
     active_volumes,

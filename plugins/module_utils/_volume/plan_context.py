@@ -13,11 +13,11 @@ from .._core.errors import NotFoundError
 from .._core.hypervisor import NO_SECRET, Hypervisor, lookup_or_none
 from .._core.libs import libvirt
 from .._image.image_ref import ImageRef
+from .._libvirt.pool_types import PoolType
 from .._libvirt.streams import sha256_of_volume
 from .._storage.changes import secret_key
 from .._storage.formats import known_format, opened_as, read_as
 from .._storage.in_use import image_use
-from .._storage.pool_types import PoolType
 from .._storage.pool_volumes import type_of_pool
 from .._storage.state import VolumeState, assumed_volume, find_volume, is_assumed, pool_free, read_volume
 from .._storage.users import disk_of_running, owner_of, writer_of

@@ -71,7 +71,7 @@ ALLOWED: dict[str, set[str]] = {
     },
     "definitions of pools, networks, filters, and snapshots, without data": {
         "module_utils/_migration/record.py:write_record delete",
-        "module_utils/_libvirt/objects.py:apply undefine",
+        "module_utils/_libvirt/changes.py:apply undefine",
         "module_utils/_network/changes.py:apply undefine",
         "module_utils/_network/host_checks.py:_check_xml undefine",
         "module_utils/_security_group/plan.py:apply undefine",

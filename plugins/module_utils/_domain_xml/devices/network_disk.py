@@ -13,7 +13,7 @@ from ..._core.errors import ValidationError
 from ..._core.field_types import Boolean, Bytes, Integer, PositiveInteger, Text
 from ..._core.fields import Element
 from ..._core.xml import Path
-from ..secret_reference import SecretReference
+from ..._libvirt.secret_reference import SecretReference
 
 # Default ports of libvirt. Ceph monitors have no entry, because they use other means of discovery.
 PORTS = {"nbd": 10809, "iscsi": 3260, "gluster": 24007, "http": 80, "https": 443, "ftp": 21, "ftps": 990, "tftp": 69}

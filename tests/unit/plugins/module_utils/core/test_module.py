@@ -11,12 +11,9 @@ from typing import Any, NoReturn
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
-    bulk_result,
-    module_result,
-    single_result,
-)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import module_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Change, Outcome, Plan
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result, single_result
 
 
 class Exit(Exception):

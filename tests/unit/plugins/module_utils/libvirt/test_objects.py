@@ -16,15 +16,14 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import NotFoundError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Change
-from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.objects import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.changes import (
     MakePersistent,
-    ObjectType,
     SetAutostart,
     Start,
     Stop,
     Undefine,
-    inactive_xml,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.objects import ObjectType, inactive_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject, failure
 

@@ -13,6 +13,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.pool_types import POOL_TYPES
 from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.changes import DefinePool, EditPool
 from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.plan import plan_pool
 from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.spec import PoolSpec, pool_options
@@ -22,7 +23,6 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.state impo
     read_pool,
     usage_warnings,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool_types import POOL_TYPES
 from hypothesis import given
 from hypothesis import strategies as st
 from lxml import etree

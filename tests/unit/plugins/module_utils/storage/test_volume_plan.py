@@ -13,9 +13,9 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
 from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_ref import ImageRef
+from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.pool_types import POOL_TYPES
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.changes import DeleteVolume
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.measuring import Measure
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool_types import POOL_TYPES
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.state import Backing, VolumeState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.facts import volume_facts
 from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.plan import plan_volume

@@ -20,11 +20,11 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units impo
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
 from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.default_domain import Platform
 from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.metadata import NAMESPACE
+from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.pool_types import POOL_TYPES, PoolType
 from ansible_collections.kvmops.datacenter.plugins.module_utils._network.ports import Port, port_of
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.changes import WriteVolume
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.in_use import Use
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.named_images import remote_image
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool_types import POOL_TYPES, PoolType
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.state import VolumeState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library import Template
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes import WriteSeed

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Source of a storage pool: its options, and the XML elements that they set.
+"""Source and target of a storage pool: their options, and the XML elements that they set.
 
 The names are those of libvirt. Servers and credentials have the same names as for network disks. See
 https://libvirt.org/formatstorage.html.
@@ -10,6 +10,7 @@ https://libvirt.org/formatstorage.html.
 from __future__ import annotations
 
 import posixpath
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -17,8 +18,8 @@ from .._core.composite_fields import ElementList, Group, OrderedList
 from .._core.errors import ValidationError
 from .._core.field_types import Boolean, Integer, PatternText, Text
 from .._core.fields import Element
-from .._domain_xml.secret_reference import SecretReference
-from .._storage.pool_types import FORMATS
+from .._libvirt.pool_types import FORMATS
+from .._libvirt.secret_reference import SecretReference
 
 
 class Directory(Text):
@@ -152,3 +153,26 @@ def _with_short_host(values: dict[str, Any]) -> dict[str, Any]:
     if len(hosts) != 1 or set(hosts[0]) != {"name"}:
         return values
     return {"host": hosts[0]["name"], **{key: value for key, value in values.items() if key != "hosts"}}
+
+
+class FileMode(Text):
+    """Permissions of a directory as octal digits."""
+
+    def normalize(self, value: Any) -> Any:
+        """Return the mode as four octal digits. Raise ValidationError for numbers that YAML has already converted."""
+        text = str(value)
+        if not re.fullmatch(r"0[0-7]{3}", text):
+            raise ValidationError(
+                f"{self.name} '{text}' is not a valid file mode; use four octal digits in quotes, such as '0711'."
+            )
+        return text
+
+
+class PoolTarget(Element):
+    """Location of a pool on the host, and the owner and mode of its directory."""
+
+    tag = "pool"
+    target = Directory("target/path")
+    mode = FileMode("target/permissions/mode")
+    owner = Integer("target/permissions/owner", most=2**32 - 2)
+    group = Integer("target/permissions/group", most=2**32 - 2)
