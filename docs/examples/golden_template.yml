@@ -4,6 +4,8 @@
   gather_facts: false
   vars:
     template: tiny
+    # Removes the machine ID and the SSH host keys from the templates.
+    seal: true
   tasks:
     - name: Create the VM (then start it, configure the guest, and shut it down)
       kvmops.datacenter.kvm_vm:
@@ -16,6 +18,7 @@
         name: shop
         version: "1"
         vm: shop-golden
+        seal: "{{ seal }}"
         defaults:
           vcpus: 1
           memory: 128MiB
@@ -41,6 +44,7 @@
         name: shop
         version: "2"
         vm: shop-golden
+        seal: "{{ seal }}"
 
     - name: List VMs that were created from an older version
       kvmops.datacenter.kvm_template_info:

@@ -55,7 +55,8 @@ def test_update_running_vm(lab: Lab, host: str) -> None:
 
 
 def test_template_from_vm(lab: Lab, host: str) -> None:
-    run = run_playbook(ROOT / "docs" / "examples" / "golden_template.yml", {"template": TEMPLATE})
+    """Sealing takes more than a minute under emulation, so only test_template_of_vm.py does it."""
+    run = run_playbook(ROOT / "docs" / "examples" / "golden_template.yml", {"template": TEMPLATE, "seal": False})
     assert run.code == 0, run.output
     templates = [result["template"] for _host, result in run.results("kvm_template")]
     assert [template["defaults"]["memory"] for template in templates] == ["128MiB", "128MiB"]
