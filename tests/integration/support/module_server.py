@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs modules on a lab host, each in a process of its own, without loading Ansible again for each of them.
+"""Runs modules on a lab host, each in a process of its own, without loading the libraries again for each of them.
 
 Reads requests from standard input, one JSON object per line, and writes a line with the result of each. The modules are
 in the directory of this file.
@@ -9,6 +9,7 @@ in the directory of this file.
 
 from __future__ import annotations
 
+import gc
 import importlib
 import json
 import os
@@ -16,6 +17,7 @@ import runpy
 import signal
 import sys
 import tempfile
+from pathlib import Path
 from typing import IO, Any
 
 PACKAGE = "ansible_collections.kvmops.datacenter.plugins.modules"
@@ -27,8 +29,10 @@ def main() -> None:
     from ansible.module_utils import testing
 
     # Loaded once for all modules.
-    for library in ("libvirt", "lxml.etree", "ansible.module_utils.basic"):
+    for library in ("libvirt", "lxml.etree", "ansible.module_utils.basic", *module_utils()):
         importlib.import_module(library)
+    # Otherwise, the garbage collector of each new process copies the memory of this one.
+    gc.freeze()
     for line in sys.stdin:
         request = json.loads(line)
         with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
@@ -42,6 +46,13 @@ def main() -> None:
                     runpy.run_module(f"{PACKAGE}.{request['module']}", run_name="__main__", alter_sys=True)
             os.waitpid(process, 0)
             print(json.dumps([read(output), read(errors)]), flush=True)
+
+
+def module_utils() -> list[str]:
+    """Return the names of the Python modules of the library."""
+    root = Path(__file__).parent
+    files = sorted(root.glob("ansible_collections/*/*/plugins/module_utils/**/[a-z]*.py"))
+    return [".".join(file.relative_to(root).with_suffix("").parts) for file in files]
 
 
 def redirect(output: IO[str], errors: IO[str]) -> None:
