@@ -20,6 +20,8 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 BIN = Path(sys.executable).parent
 CACHE = ROOT / ".cache" / "benchmarks"
+# Without the inventory plugin, which would read all VMs of all hosts before each run.
+INVENTORY = ROOT / "inventories" / "lab" / "hosts.yml"
 
 
 @dataclass
@@ -39,9 +41,10 @@ class Table:
         )
 
 
-def median_of(runs: int, work: Callable[[], Any]) -> float:
-    """Return the median wall time of several runs, in seconds."""
-    return statistics.median(seconds_of(work) for _run in range(runs))
+def medians_of(runs: int, *works: Callable[[], Any]) -> list[float]:
+    """Return the median wall time of each work. They take turns, because the speed of a machine can change."""
+    rounds = [[seconds_of(work) for work in works] for _run in range(runs)]
+    return [statistics.median(times) for times in zip(*rounds, strict=True)]
 
 
 def seconds_of(work: Callable[[], Any]) -> float:
@@ -53,7 +56,7 @@ def seconds_of(work: Callable[[], Any]) -> float:
 
 def ad_hoc(host: str, module: str, **args: Any) -> None:
     """Run a module with the command `ansible`. An error contains its output."""
-    command = [str(BIN / "ansible"), "-i", str(ROOT / "inventories" / "lab"), host, "-m", module]
+    command = [str(BIN / "ansible"), "-i", str(INVENTORY), host, "-m", module]
     command += ["-a", json.dumps(args)] if args else []
     _ansible(command)
 
@@ -61,7 +64,7 @@ def ad_hoc(host: str, module: str, **args: Any) -> None:
 def playbook(path: Path, **variables: Any) -> None:
     """Run a playbook on the lab."""
     extra = ["-e", json.dumps(variables)]
-    _ansible([str(BIN / "ansible-playbook"), "-i", str(ROOT / "inventories" / "lab"), str(path), *extra])
+    _ansible([str(BIN / "ansible-playbook"), "-i", str(INVENTORY), str(path), *extra])
 
 
 def _ansible(command: list[str]) -> None:

@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from tests.benchmarks.support import ROOT, Table, ad_hoc, community_libvirt, median_of, playbook, seconds_of
+from tests.benchmarks.support import ROOT, Table, ad_hoc, community_libvirt, medians_of, playbook, seconds_of
 from tests.integration.support.lab import Lab
 
 HERE = Path(__file__).parent
@@ -76,35 +76,41 @@ def raw_task(lab: Lab, host: str, names: list[str]) -> dict[str, Any]:
 
 
 def test_create_and_start_fleet(lab: Lab, bench_host: str, table: Table) -> None:
-    """Create and start 50 linked clones with 32 MiB: at most 1.3 times as long as libvirt-python alone."""
+    """Create and start 50 linked clones with 32 MiB: the goal is 1.2 times as long as libvirt-python alone."""
     names = [f"bench-{number:02}" for number in range(STARTED)]
     task = raw_task(lab, bench_host, names)
-    reference = seconds_of(lambda: run_raw_fleet(lab, bench_host, **task))
-    run_raw_fleet(lab, bench_host, **task, remove=True)
-    seconds = seconds_of(lambda: ad_hoc(bench_host, "kvmops.datacenter.kvm_fleet", **fleet(names, state="running")))
+    reference, _deleted, seconds, _purged = medians_of(
+        3,
+        lambda: run_raw_fleet(lab, bench_host, **task),
+        lambda: run_raw_fleet(lab, bench_host, **task, remove=True),
+        lambda: ad_hoc(bench_host, "kvmops.datacenter.kvm_fleet", **fleet(names, state="running")),
+        lambda: ad_hoc(bench_host, "kvmops.datacenter.kvm_fleet", **fleet([])),
+    )
     table.add(f"libvirt-python alone: {STARTED} VMs made and started, {THREADS} threads", reference)
     table.add(
         f"kvm_fleet: {STARTED} VMs made and started, {THREADS} threads",
         seconds,
-        f"{seconds / reference:.2f} x (target 1.3)",
+        f"{seconds / reference:.2f} x (goal 1.2)",
     )
 
 
 def test_compare_unchanged_fleet(bench_host: str, table: Table) -> None:
-    """Compare 200 defined VMs without changes: at most 0.4 s more than a ping of the host."""
+    """Compare 200 defined VMs without changes: the goal is 1 s more than a ping of the host."""
     options = fleet([f"bench-{number:03}" for number in range(DEFINED)])
     ad_hoc(bench_host, "kvmops.datacenter.kvm_fleet", **options)
-    ping = median_of(5, lambda: ad_hoc(bench_host, "ansible.builtin.ping"))
-    seconds = median_of(5, lambda: ad_hoc(bench_host, "kvmops.datacenter.kvm_fleet", **options))
-    empty = {**fleet([]), "purge": False}
-    empty_seconds = median_of(5, lambda: ad_hoc(bench_host, "kvmops.datacenter.kvm_fleet", **empty))
+    ping, seconds, empty_seconds = medians_of(
+        9,
+        lambda: ad_hoc(bench_host, "ansible.builtin.ping"),
+        lambda: ad_hoc(bench_host, "kvmops.datacenter.kvm_fleet", **options),
+        lambda: ad_hoc(bench_host, "kvmops.datacenter.kvm_fleet", **{**fleet([]), "purge": False}),
+    )
     table.add("ansible -m ping", ping)
     table.add(
         "kvm_fleet: of no VM",
         empty_seconds,
         f"ping + {empty_seconds - ping:.2f} s: Ansible packs it, sends it, imports it",
     )
-    table.add(f"kvm_fleet: {DEFINED} VMs, no change", seconds, f"ping + {seconds - ping:.2f} s (target 0.4)")
+    table.add(f"kvm_fleet: {DEFINED} VMs, no change", seconds, f"ping + {seconds - ping:.2f} s (goal 1)")
 
 
 def test_community_libvirt_loop(lab: Lab, bench_host: str, table: Table, monkeypatch: Any) -> None:

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.benchmarks.support import Table, ad_hoc, median_of, seconds_of
+from tests.benchmarks.support import Table, ad_hoc, medians_of, seconds_of
 from tests.benchmarks.test_compare import CODE_DIR, code_archive, run
 from tests.benchmarks.test_fleet import HERE
 from tests.integration.support.cleaning import remove_all
@@ -53,5 +53,5 @@ def test_snapshots_of_several_vms(lab: Lab, host: str, table: Table) -> None:
     table.add("kvm_snapshot: the changes alone", changes, f"{changes / reference:.2f} x (target 1.3)")
     table.add("kvm_snapshot: with plans and results", seconds, f"{seconds / reference:.2f} x")
     task = seconds_of(lambda: ad_hoc(host, "kvmops.datacenter.kvm_snapshot", vms=VMS, name="task", parallel=THREADS))
-    ping = median_of(3, lambda: ad_hoc(host, "ansible.builtin.ping"))
+    (ping,) = medians_of(3, lambda: ad_hoc(host, "ansible.builtin.ping"))
     table.add("kvm_snapshot: the same as a task", task, f"ansible -m ping takes {ping:.2f} s")
