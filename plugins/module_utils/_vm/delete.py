@@ -4,7 +4,7 @@
 """Plan the deletion of a VM.
 
 The VM stays defined until its volumes are deleted. Its journal lists them, so that the next run can complete an
-interrupted deletion. Volumes that something else uses are never deleted.
+interrupted deletion (recovery.py). Volumes that something else uses are never deleted.
 """
 
 from __future__ import annotations
@@ -78,7 +78,7 @@ def _plan_vm(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> 
     generated = {_volume_ref(volume): volume for volume in _generated_volumes(spec, state, context)}
     disks = {_volume_ref(volume): volume for volume in _volumes(spec, state, context, plan)}
     kept = context.deletions().volumes(with_disks=spec.remove_disks)
-    deletions = _delete_volumes(spec.name, generated, {**kept, **disks}, context, plan)
+    deletions = volume_deletions(spec.name, generated, {**kept, **disks}, context, plan)
     if state.active:
         plan.changes.append(PowerOffForDelete(spec.name, state.power))
     if deletions:
@@ -103,7 +103,7 @@ def _plan_kept_disks(vm: str, context: PlanContext, plan: Plan, planned: Collect
         plan.changes.append(DeleteKeptDisks(tuple(kept), vm, False, tuple(kept.values())))
 
 
-def _delete_volumes(
+def volume_deletions(
     vm: str, generated: dict[str, VolumeState], disks: dict[str, VolumeState], context: PlanContext, plan: Plan
 ) -> list[DeleteVolumes]:
     """Return the changes that delete the volumes of a VM. No other volume can depend on the `generated` ones."""
@@ -123,25 +123,6 @@ def _record_deletion(state: VmState, volume_refs: Sequence[str]) -> Iterator[Cha
         summary = f"record volumes to delete: {', '.join(volume_refs)}"
         entries = journal.with_volumes(state.record, journal.DELETE, volume_refs)
         yield SetMetadata(state.name, "journal", None, entries, summary)
-
-
-def plan_interrupted(state: VmState, context: PlanContext, plan: Plan) -> bool:
-    """Add the changes for a VM whose deletion was interrupted, and that must exist again, to `plan`.
-
-    If none of its volumes was deleted, the VM is kept, and the result is False. Otherwise, the deletion is completed,
-    and the result is True. Raise ValidationError if a pool is inactive, because the volumes are unknown then.
-    """
-    listed = journal.volumes_of(state.record, journal.DELETE)
-    volumes = {volume_ref: context.volume(*volume_ref.split("/", 1)) for volume_ref in listed}
-    existing = {volume_ref: volume for volume_ref, volume in volumes.items() if volume}
-    if len(existing) == len(listed):
-        remaining = journal.with_volumes(state.record, journal.DELETE, ())
-        note = "keep the VM: none of its volumes was deleted"
-        plan.changes.append(SetMetadata(state.name, "journal", None, remaining, note))
-        plan.warnings.append("an interrupted run was deleting it, and may have disabled its autostart.")
-        return False
-    plan.changes += [*_delete_volumes(state.name, {}, existing, context, plan), Undefine(state.name)]
-    return True
 
 
 def _volume_ref(volume: VolumeState) -> str:

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plan how to complete or undo the interrupted operations in the journal of a VM.
 
+With `state: absent`, the usual plan of delete.py completes a deletion.
 kvm_migrate completes interrupted disk moves, see _disk_move/plan.py.
 """
 
@@ -17,7 +18,7 @@ from .._domain_xml.devices.disk import source_of
 from .._domain_xml.metadata import edit_metadata
 from .._storage.changes import DeleteVolume
 from . import journal
-from .changes import DeleteIncompleteVm, SetMetadata
+from .changes import DeleteIncompleteVm, SetMetadata, Undefine
 from .disks import unreferenced_volumes
 from .plan_context import PlanContext
 from .spec import VmSpec
@@ -31,9 +32,7 @@ def plan_recovery(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan
     """
     deleting = journal.volumes_of(state.record, journal.DELETE)
     if deleting and spec.state != "absent":
-        from . import delete
-
-        if delete.plan_interrupted(state, context, plan):
+        if _complete_deletion(state, context, plan):
             context.pending_deletions = deleting
             return None
         state = _without(state, journal.DELETE)
@@ -56,6 +55,27 @@ def _without(state: VmState, operation: str) -> VmState:
     config = deepcopy(state.config)
     edit_metadata(config, {"journal": journal.with_volumes(state.record, operation, ())})
     return replace(state, config=config)
+
+
+def _complete_deletion(state: VmState, context: PlanContext, plan: Plan) -> bool:
+    """Add the changes for a VM whose deletion was interrupted, and that must exist again, to `plan`.
+
+    If none of its volumes was deleted, the VM is kept, and the result is False. Otherwise, the deletion is completed,
+    and the result is True. Raise ValidationError if a pool is inactive, because the volumes are unknown then.
+    """
+    listed = journal.volumes_of(state.record, journal.DELETE)
+    volumes = {volume_ref: context.volume(*volume_ref.split("/", 1)) for volume_ref in listed}
+    existing = {volume_ref: volume for volume_ref, volume in volumes.items() if volume}
+    if len(existing) == len(listed):
+        remaining = journal.with_volumes(state.record, journal.DELETE, ())
+        note = "keep the VM: none of its volumes was deleted"
+        plan.changes.append(SetMetadata(state.name, "journal", None, remaining, note))
+        plan.warnings.append("an interrupted run was deleting it, and may have disabled its autostart.")
+        return False
+    from .delete import volume_deletions
+
+    plan.changes += [*volume_deletions(state.name, {}, existing, context, plan), Undefine(state.name)]
+    return True
 
 
 def _undo_creation(state: VmState, volumes: list[str], context: PlanContext, plan: Plan) -> list[str]:
