@@ -24,7 +24,7 @@ from kvmlab.trees import OWN_MOUNTS, remove_tree
 TREE = Path(__file__).resolve().parent.parent / "root"
 BARE_PACKAGES, PACKAGES = TREE / "packages-bare.txt", TREE / "packages.txt"
 OPTIONAL = "?"
-VERSION = 2  # increase it if a change of the code below changes the image
+VERSION = 3  # increase it if a change of the code below changes the image
 APT_OPTIONS = ('APT::Install-Recommends "false"', 'Acquire::Languages "none"')
 DPKG_OPTIONS = ("force-unsafe-io", "path-exclude=/usr/share/man/*", "path-exclude=/usr/share/doc/*",
                 "path-exclude=/usr/share/locale/*", "path-include=/usr/share/doc/*/copyright")  # fmt: skip
@@ -111,6 +111,9 @@ def _build(folder: Path, build: Build, bare: bool) -> None:
     # By default, bricks can get one of the ports that libvirt uses for migrations.
     glusterd = root / "etc/glusterfs/glusterd.vol"
     glusterd.write_text(glusterd.read_text().replace("end-volume", "    option base-port 50000\nend-volume"))
+    # The lab does not use geo-replication. glusterd would run this Python program many times at each start.
+    for program in root.glob("usr/lib*/**/glusterfs/gsyncd"):
+        program.unlink()
     _remove_identity(root)
 
 
