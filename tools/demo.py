@@ -121,10 +121,11 @@ def check_reachable(expected: set[str], reachable: set[str]) -> None:
 
 def main() -> None:
     """Run the demo."""
-    demo, playbook = Demo(), [str(BIN / "ansible-playbook"), "-i", INVENTORY]
+    demo, playbook = Demo(), str(BIN / "ansible-playbook")
     demo.step("Start three bare hosts", [LAB, "up", "--bare"])
-    demo.step("Create the datacenter", [*playbook, "kvmops.datacenter.site"])
-    demo.step("Show the report", [*playbook, "kvmops.datacenter.report"])
+    # Only the hosts: the inventory plugin for the VMs would warn that they have no libvirt yet.
+    demo.step("Create the datacenter", [playbook, "-i", f"{INVENTORY}/hosts.yml", "kvmops.datacenter.site"])
+    demo.step("Show the report", [playbook, "-i", INVENTORY, "kvmops.datacenter.report"])
     command = [str(BIN / "ansible"), "-i", INVENTORY, "kvm_guests"]
     output = demo.step(
         "Log in to all guests", [*command, "-m", "ansible.builtin.raw", "-a", "hostname; uptime"], capture=True
