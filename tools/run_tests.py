@@ -14,7 +14,7 @@ from tools.link import ROOT, link_collection
 from tools.testing import lanes
 from tools.testing.runner import Interrupted, Runner, ensure_output, signals_as_exceptions, signals_ignored
 from tools.testing.stages import EVERYTHING, NEEDS_LAB, OTHER_LAB, OWN_LAB, STAGES
-from tools.testing.tally import Counts, Results
+from tools.testing.tally import Counts, Results, slowest
 
 
 def run_stage(name: str, runner: Runner, results: Results) -> None:
@@ -96,11 +96,13 @@ def main() -> None:
     """Run the command line interface."""
     options = arguments()
     runner = Runner(ROOT, link_collection(), lanes.niceness(options.stages) if options.background else 0)
+    start = time.time()
     results = run_all(options.stages or EVERYTHING, runner)
     if options.background:
         lanes.write(options.background, results)
     else:
-        print(report(results), flush=True)
+        lines = slowest(file for file in runner.logs.glob("*.xml") if file.stat().st_mtime >= start)
+        print(*(["", "Slowest tests:", *lines] if lines else []), report(results), sep="\n", flush=True)
     raise SystemExit(any(counts.failed for _seconds, counts in results.values()))
 
 

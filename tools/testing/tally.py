@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 import xml.etree.ElementTree as ET
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -38,9 +39,14 @@ class Counts:
 Results = dict[str, tuple[float, Counts]]
 
 
+def name_of(case: ET.Element) -> str:
+    """Return the full name of a JUnit test case."""
+    return "::".join(filter(None, (case.get("classname"), case.get("name"))))
+
+
 def of_case(case: ET.Element) -> Counts:
     """Count a JUnit test case. Skipped tests count as failed."""
-    name = "::".join(filter(None, (case.get("classname"), case.get("name"))))
+    name = name_of(case)
     if case.find("skipped") is not None:
         return Counts(0, [f"{name} (skipped)"])
     failed = case.find("failure") is not None or case.find("error") is not None
@@ -59,6 +65,15 @@ def of_file(file: Path) -> Counts:
 def of_junit(files: Iterable[Path]) -> Counts:
     """Count the test cases of several JUnit files."""
     return sum(map(of_file, sorted(files)), Counts())
+
+
+def slowest(files: Iterable[Path], count: int = 10) -> list[str]:
+    """Return a line for each of the slowest tests in JUnit files. Invalid files are ignored; `of_file` reports them."""
+    times: list[tuple[float, str]] = []
+    for file in files:
+        with suppress(OSError, ET.ParseError):
+            times += [(float(case.get("time", 0)), name_of(case)) for case in ET.parse(file).iter("testcase")]
+    return [f"{seconds:>7.1f} s  {name}" for seconds, name in sorted(times, reverse=True)[:count]]
 
 
 def of_molecule(output: str, scenarios: Iterable[str]) -> Counts:

@@ -11,11 +11,11 @@ import pytest
 
 from tools.run_tests import report
 from tools.testing.sanity import drop_unavailable
-from tools.testing.tally import Counts, of_junit, of_molecule
+from tools.testing.tally import Counts, of_junit, of_molecule, slowest
 
 JUNIT = """<testsuites><testsuite>
-<testcase classname="a" name="good"/>
-<testcase classname="a" name="bad"><failure message="no"/></testcase>
+<testcase classname="a" name="good" time="9.5"/>
+<testcase classname="a" name="bad" time="10"><failure message="no"/></testcase>
 <testcase classname="a" name="broken"><error message="no"/></testcase>
 <testcase name="left"><skipped message="no"/></testcase>
 </testsuite></testsuites>"""
@@ -40,6 +40,12 @@ def test_invalid_junit_file(tmp_path: Path) -> None:
     counts = of_junit([tmp_path / "a.xml"])
     assert counts.passed == 0
     assert counts.failed[0].startswith("a.xml is invalid: ")
+
+
+def test_slowest_tests_come_first(tmp_path: Path) -> None:
+    (tmp_path / "a.xml").write_text(JUNIT)
+    (tmp_path / "invalid.xml").write_text("<testsuites>")
+    assert slowest(tmp_path.glob("*.xml"), 2) == ["   10.0 s  a::bad", "    9.5 s  a::good"]
 
 
 def test_molecule_steps_and_missing_scenarios() -> None:
