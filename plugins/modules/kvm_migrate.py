@@ -45,6 +45,7 @@ options:
       - For a host of the inventory, its variables C(kvm_peer_uri) and C(kvm_migration_address) are used if they are
         set.
       - This host must be able to log in there without a password, or with a client certificate.
+      - If it is the host that a VM is on, an interrupted migration of the VM to another host is canceled.
     type: str
   migration_address:
     description: Address of the destination in the migration network. Defaults to its C(kvm_migration_address), then to

@@ -75,6 +75,7 @@ def _check_vm(vm: str, state: VmState) -> None:
         raise ValidationError(
             f"VM '{vm}' is incomplete, because its creation was interrupted; run kvm_vm or kvm_fleet for it first."
         )
+    journal.check_not_migrating(vm, state.record)
 
 
 def _disk_tasks(spec: DiskMoveSpec, state: VmState) -> Iterator[DiskTask]:

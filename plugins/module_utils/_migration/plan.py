@@ -53,7 +53,8 @@ class MigrationPlanner:
                 )
             plan.changes += completion(self._host, spec, here, arrived, self._report_for(spec), plan)
         elif is_same_host(self._host, there):
-            return plan
+            if journal.is_leaving(here.state.record, self._host.connection.getHostname()) and not here.has_job:
+                plan_recovery(self._host, spec, here, self._report_for(spec), plan)
         elif here.state.record.get("migration") and here.has_job:
             plan.changes.append(FollowMigration(spec, self, plan.warnings))
         elif here.state.record.get("migration") and plan_recovery(self._host, spec, here, self._report_for(spec), plan):

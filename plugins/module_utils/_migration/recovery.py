@@ -19,6 +19,7 @@ from .._storage.gate import delete_volumes, undefine_domain
 from .._vm import journal
 from .._vm.state import require_domain
 from .changes import CompleteMigration
+from .checks import is_same_host
 from .job import Report
 from .peer import peer
 from .post_copy import EndPostCopy, is_interrupted
@@ -35,8 +36,7 @@ def completion(
 ) -> list[Change]:
     """Return the remaining steps for a VM that is on the destination. After a complete migration, there are none."""
     record = arrived.state.record
-    migration = record.get("migration")
-    if not migration or migration.get("source") != host.connection.getHostname():
+    if not journal.is_leaving(record, host.connection.getHostname()):
         return []
     entries = journal.entries_of(record, journal.MIGRATE)
     volumes = tuple(entry["volume"] for entry in entries if not entry.get("keep"))
@@ -60,11 +60,14 @@ def plan_recovery(host: Hypervisor, spec: MigrationSpec, here: VmOnHost, report:
         plan.warnings.append(f"an interrupted migration may have left volumes on {host_of(uri)}, which is unreachable.")
         plan.changes.append(ForgetMigration(spec.name))
         return False
+    there = peer(host, uri)
+    if is_same_host(host, there):
+        # The VM has arrived here. Only the source can remove what is left there.
+        journal.check_not_migrating(spec.name, here.state.record)
     _check_phase(spec.name, uri, here, arrived)
     if arrived is not None and (arrived.is_active or not here.is_active or here.is_in_post_copy):
-        if uri != spec.uri:
-            message = f"VM '{spec.name}' was migrated to {host_of(uri)}; run the task for this host to complete it."
-            raise KvmError(message)
+        if not is_same_host(there, peer(host, spec.uri)):
+            raise KvmError(f"VM '{spec.name}' was migrated to {host_of(uri)}; run the task with this destination.")
         plan.changes += completion(host, spec, here, arrived, report, plan)
         return True
     if here.waits_for_migration:
@@ -102,7 +105,7 @@ def _check_phase(vm: str, uri: str, here: VmOnHost, arrived: VmOnHost | None) ->
         raise KvmError(
             f"VM '{vm}' does not exist on {host_of(uri)}, although its migration was interrupted during post-copy, so "
             "the content of its memory is lost. If its disks were copied, save the copies there, which may be newer. "
-            "Then power the VM off on this host, and start it again."
+            "Then power the VM off on this host, run the task again, and start the VM."
         )
     is_waiting = here.waits_for_migration or here.is_in_post_copy
     if arrived is not None and arrived.is_active and here.is_active and not is_waiting:

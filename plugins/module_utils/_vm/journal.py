@@ -8,13 +8,17 @@ interrupted, the next run finds them and completes or undoes the operation, see 
 metadata of the VM, so it is available to all control nodes, and is deleted with the VM.
 
 To make a new operation safe against interruptions, add a constant, write the volumes with `with_volumes` and
-`SetMetadata`, and handle them in recovery.py.
+`SetMetadata`, and handle them in recovery.py. If only the module of the operation can complete it, recovery.py must
+refuse the changes that are unsafe until then.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from typing import Any
+from urllib.parse import urlsplit
+
+from .._core.errors import ValidationError
 
 # The VM has no disks until all of its volumes are complete.
 CREATE = "create"
@@ -51,3 +55,23 @@ def with_volumes(record: Mapping[str, Any], operation: str, volume_refs: Iterabl
 def is_incomplete(record: Mapping[str, Any]) -> bool:
     """Return whether a VM was not completely created, or not completely deleted."""
     return any(entry["operation"] in (CREATE, DELETE) for entry in record.get("journal") or ())
+
+
+def is_leaving(record: Mapping[str, Any], hostname: str) -> bool:
+    """Return whether a migration of a VM from this host has begun, and is neither complete nor undone."""
+    return bool(record.get("migration", {}).get("source") == hostname)
+
+
+def destination_of(record: Mapping[str, Any]) -> str:
+    """Return the host that a VM is being migrated to."""
+    uri: str = record["migration"]["destination"]
+    return urlsplit(uri).hostname or uri
+
+
+def check_not_migrating(vm: str, record: Mapping[str, Any]) -> None:
+    """Raise ValidationError if a migration of a VM has begun, and is neither complete nor undone."""
+    if migration := record.get("migration"):
+        raise ValidationError(
+            f"VM '{vm}' has an interrupted migration; run kvm_migrate for it on {migration['source']} first, with "
+            f"destination {destination_of(record)}."
+        )

@@ -75,6 +75,10 @@ class PlanContext:
         """Return the memory of the host in bytes (virNodeGetInfo)."""
         return int(self._host.cached("node", self._host.connection.getInfo)[1]) * MIB
 
+    def hostname(self) -> str:
+        """Return the name of the host (virConnectGetHostname)."""
+        return str(self._host.connection.getHostname())
+
     def check_maintenance(self, vm: str) -> None:
         """Raise ValidationError if the host is in maintenance, so that a VM cannot be created or started."""
         if self._host.cached("maintenance", lambda: in_maintenance(self._host)):

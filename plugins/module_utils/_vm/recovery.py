@@ -4,7 +4,8 @@
 """Plan how to complete or undo the interrupted operations in the journal of a VM.
 
 With `state: absent`, the usual plan of delete.py completes a deletion.
-kvm_migrate completes interrupted disk moves, see _disk_move/plan.py.
+The module of the operation completes the others, because it needs another host or the options of its task: see
+_disk_move/plan.py, _migration/recovery.py, and _snapshot/merge.py.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from __future__ import annotations
 from copy import deepcopy
 from dataclasses import replace
 
-from .._core.errors import KvmError
+from .._core.errors import KvmError, ValidationError
 from .._core.plan import Plan
 from .._domain_xml.devices.disk import source_of
 from .._domain_xml.metadata import edit_metadata
@@ -21,6 +22,7 @@ from . import journal
 from .changes import DeleteIncompleteVm, SetMetadata, Undefine
 from .disks import unreferenced_volumes
 from .plan_context import PlanContext
+from .power import PowerOff
 from .spec import VmSpec
 from .state import VmState
 
@@ -45,6 +47,20 @@ def plan_recovery(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan
         context.pending_deletions = _undo_update(state, updating, context, plan)
         state = _without(state, journal.UPDATE)
     return state
+
+
+def check_migration(state: VmState, context: PlanContext, plan: Plan) -> None:
+    """Raise ValidationError if `plan` changes a VM that an interrupted migration may have taken to another host.
+
+    It would then run twice, or lose its volumes on shared storage. A VM that runs here has not left.
+    """
+    is_unsafe = state.power != "running" and not all(type(change) is PowerOff for change in plan.changes)
+    if is_unsafe and journal.is_leaving(state.record, context.hostname()):
+        raise ValidationError(
+            f"VM '{state.name}' may be on another host, because its migration was interrupted; run kvm_migrate for it "
+            f"first, with destination {journal.destination_of(state.record)} to complete the migration, or with "
+            "this host to cancel it."
+        )
 
 
 def _without(state: VmState, operation: str) -> VmState:

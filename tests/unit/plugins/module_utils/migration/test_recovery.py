@@ -65,7 +65,8 @@ def recover(monkeypatch: pytest.MonkeyPatch, here: tuple[int, int], arrived: Any
             raise arrived
         return None if arrived is None else vm(arrived)
 
-    monkeypatch.setattr(recovery, "peer", lambda _host, _uri: None)
+    monkeypatch.setattr(recovery, "peer", lambda _host, uri: uri)
+    monkeypatch.setattr(recovery, "is_same_host", lambda one, other: one == other)
     monkeypatch.setattr(recovery, "find_vm", find)
     monkeypatch.setattr(recovery, "_SETTLE_SECONDS", 0)
     host: Any = SimpleNamespace(connection=SimpleNamespace(getHostname=lambda: "h1"))

@@ -81,6 +81,9 @@ class FakePlanContext(PlanContext):
     def memory(self) -> int:
         return self.host_memory
 
+    def hostname(self) -> str:
+        return "h1"
+
     def check_maintenance(self, vm: str) -> None:
         if self.in_maintenance:
             raise ValidationError(f"VM '{vm}': this host is in maintenance.")

@@ -99,3 +99,40 @@ def test_recovered_entries_are_not_written_again() -> None:
     (configure,) = [change for change in plan.changes if isinstance(change, Configure)]
     assert [[entry["operation"] for entry in value or ()] for value in written] == [["update"], [], ["update"]]
     assert configure.desired.record["journal"] is None
+
+
+def migrating(source: str, power: str) -> VmState:
+    """Return a VM on h1 with the record of a migration."""
+    return state(DRIVE, metadata(f"<k:migration source='{source}' destination='qemu+ssh://h2/system'/>"), power)
+
+
+@pytest.mark.parametrize(
+    ("power", "params"),
+    [
+        ("stopped", {"state": "running"}),
+        ("stopped", {"autostart": True}),
+        ("stopped", {"vcpus": 2}),
+        ("stopped", {"state": "absent"}),
+        ("paused", {"state": "running"}),
+        ("paused", {"state": "stopped"}),
+        ("paused", {"state": "absent"}),
+    ],
+)
+def test_vm_that_may_have_left_is_not_changed(power: str, params: dict[str, Any]) -> None:
+    with pytest.raises(ValidationError, match=r"may be on another host.* with destination h2 "):
+        make_plan(migrating("h1", power), **params)
+
+
+@pytest.mark.parametrize(
+    ("source", "power", "params", "expected"),
+    [
+        ("h1", "stopped", {"state": "stopped"}, []),
+        ("h1", "paused", {"state": "stopped", "force": True}, ["power off"]),
+        ("h1", "running", {"state": "restarted"}, ["shut down", "start"]),
+        ("h3", "stopped", {"state": "running"}, ["start"]),
+    ],
+)
+def test_safe_changes_after_an_interrupted_migration(
+    source: str, power: str, params: dict[str, Any], expected: list[str]
+) -> None:
+    assert summaries(make_plan(migrating(source, power), **params)) == expected
