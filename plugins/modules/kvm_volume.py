@@ -418,7 +418,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan impor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import ListModule
 from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_ref import ImageRef
 from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.download import staged_files
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.plan import VOLUME
+from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.resource import VOLUME
 from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.spec import (
     VolumeSpec,
     local_image,

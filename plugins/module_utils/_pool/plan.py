@@ -10,17 +10,14 @@ from typing import Any
 
 from .._core.errors import ValidationError
 from .._core.fields import PropertyChange
-from .._core.hypervisor import Hypervisor
-from .._core.plan import Change, Plan, Resource
+from .._core.plan import Change, Plan
 from .._libvirt.changes import MakePersistent, SetAutostart, Start, Stop, Undefine
 from .._libvirt.pool_types import POOL_TYPES
-from .._storage.state import refresh
-from .._storage.users import pool_in_use_by, pool_referrers
 from .changes import DefinePool, EditPool
 from .defaults import new_source, new_target, plan_build
 from .definition import PoolSource, PoolTarget
 from .spec import PoolSpec
-from .state import POOLS, PoolState, other_pools, pool_facts, read_pool
+from .state import POOLS, PoolState
 from .validation import check_edits, check_new, check_target, check_type
 
 # Changes of these do not move any volume.
@@ -106,29 +103,3 @@ def _plan_update(spec: PoolSpec, current: PoolState, edits: Sequence[PropertyCha
     if spec.autostart is not None and spec.autostart != current.autostart:
         changes.append(SetAutostart(POOLS, spec.name, spec.autostart))
     return changes
-
-
-def _plan(host: Hypervisor, spec: PoolSpec) -> Plan:
-    pool = host.pool(spec.name)
-    if spec.refresh and pool is not None and pool.isActive():
-        # A refresh does not change the pool, only what libvirt reports, so it is part of reading the state.
-        refresh(pool)
-        host.refreshed.add(spec.name)
-    current = read_pool(host, spec.name)
-    return plan_pool(spec, current, other_pools(host, spec.name), _users(host, spec, current))
-
-
-def _users(host: Hypervisor, spec: PoolSpec, current: PoolState | None) -> list[str]:
-    """Return the VMs that prevent the change. They are only determined if the change could affect them."""
-    if current is None:
-        return []
-    if spec.state == "absent":
-        return pool_referrers(host, spec.name)
-    return pool_in_use_by(host, spec.name) if current.active and definition_changes(spec, current) else []
-
-
-def _facts(host: Hypervisor, spec: PoolSpec) -> dict[str, Any]:
-    return pool_facts(read_pool(host, spec.name), spec.name)
-
-
-POOL: Resource[PoolSpec] = Resource(name=lambda spec: spec.name, plan=_plan, facts=_facts)

@@ -6,21 +6,19 @@
 from __future__ import annotations
 
 from .._core.errors import NotFoundError, ValidationError
-from .._core.hypervisor import Hypervisor
-from .._core.plan import Change, Plan, Resource
+from .._core.plan import Change, Plan
 from .._core.units import MIB, format_size
 from .._image.image_ref import ImageRef
 from .._image.preallocation import ALLOCATES_ALL, check_preallocation
 from .._storage.changes import CreateVolume, DeleteVolume, ResizeVolume, UploadVolume
 from .._storage.cloning import CloneVolume
-from .._storage.formats import confirmed_format, opened_as
+from .._storage.formats import opened_as
 from .._storage.markers import marker_name
 from .._storage.pool_volumes import check_resize_support, check_volume_support, default_format
-from .._storage.state import Backing, VolumeState, read_volume
+from .._storage.state import Backing, VolumeState
 from .download import Destination, DownloadVolume
-from .facts import read_facts
 from .incomplete import WithIncompleteMarker, check_no_marker
-from .plan_context import VolumeContext, read_context
+from .plan_context import VolumeContext
 from .sparsify import SparsifyVolume
 from .spec import FORMATS, VolumeRef, VolumeSpec
 from .wiping import WipeVolume
@@ -265,19 +263,3 @@ def _plan_upload(spec: VolumeSpec, image: ImageRef, context: VolumeContext) -> l
     if spec.capacity not in (None, image.size):
         changes.append(ResizeVolume(ref.pool, ref.name, image.size, spec.capacity, image.format))
     return changes
-
-
-def _plan(host: Hypervisor, spec: VolumeSpec) -> Plan:
-    ref = spec.ref
-    if spec.state == "absent" and host.pool(ref.pool) is None:
-        return Plan(str(ref))
-    current = read_volume(host, ref.pool, ref.name)
-    current = confirmed_format(host, current, spec.format) if current else None
-    try:
-        return plan_volume(spec, current, read_context(host, spec, current))
-    except NotFoundError as missing:
-        host.assume(missing)
-        return Plan(str(ref), [DownloadVolume(ref.pool, ref.name, 0, spec.download)] if spec.download else [])
-
-
-VOLUME: Resource[VolumeSpec] = Resource(name=lambda spec: str(spec.ref), plan=_plan, facts=read_facts)

@@ -74,7 +74,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_libvirt/changes.py:apply undefine",
         "module_utils/_network/changes.py:apply undefine",
         "module_utils/_network/host_checks.py:_check_xml undefine",
-        "module_utils/_security_group/plan.py:apply undefine",
+        "module_utils/_security_group/changes.py:apply undefine",
     },
     "commands with arguments from callers, which are checked there": {
         "module_utils/_image/qemu_img.py:_qemu_img qemu-img",

@@ -17,7 +17,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import converge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_backends import existing_volume
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.plan_context import PlanContext
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.plan import VOLUME
+from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.resource import VOLUME
 from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.spec import VolumeSpec
 
 PARAMS: dict[str, Any] = {

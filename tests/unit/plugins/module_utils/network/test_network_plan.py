@@ -13,7 +13,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml, to_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network import host_checks, plan
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network import host_checks, resource
 from ansible_collections.kvmops.datacenter.plugins.module_utils._network.definition import MODES, Definition
 from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host_interfaces import (
     HostInterfaces,
@@ -357,7 +357,7 @@ def test_warning_for_a_missing_interface(
     monkeypatch.setattr(host_checks, "interface_missing", lambda _host, _mode, _name: missing)
     with connect("test:///default") as host:
         host.assumed = AssumedObjects(assume_missing=True)
-        result = plan.NETWORK.plan(host, NetworkSpec.from_params({"name": "bridged", "autostart": True, **params}))
+        result = resource.NETWORK.plan(host, NetworkSpec.from_params({"name": "bridged", "autostart": True, **params}))
     assert [text.partition(";")[0] for text in result.warnings] == [warning] * (count if warning else 0)
     assert len(result.lines()) == 3
 
