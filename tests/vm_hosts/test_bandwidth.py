@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Throughput of TCP with bandwidth limits.
 
-A nested guest needs minutes to boot, and is slower than the limits. So the VM is paused, and stand_in.py uses its NICs.
+A nested guest needs minutes to boot, and is slower than the limits. So fake_guest.py uses the NICs of a paused VM.
 The rates are too low if the machine is overloaded.
 """
 
@@ -46,7 +46,7 @@ def guest(lab: Lab, run_module: Modules) -> Iterator[Vm]:
     vm.ensure(memory="16MiB", domain_type="qemu", disks=[], nics=nics, state="paused")
     taps, macs = (vm.live.xpath(f"devices/interface/{path}") for path in ("target/@dev", "mac/@address"))
     pid = lab.exec(HOST, "cat", f"/run/libvirt/qemu/{NAME}.pid")
-    script = Path(__file__).with_name("stand_in.py").read_text(encoding="utf-8")
+    script = Path(__file__).with_name("fake_guest.py").read_text(encoding="utf-8")
     arguments = map(",".join, zip(taps, macs, ADDRESSES.values()))
     command = lab.ssh(HOST, "unshare", "--net", "python3", "-c", script, pid, *arguments)
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:

@@ -23,7 +23,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.media im
 from tests.unit.default_host import URI, default_host
 from tests.unit.plugins.module_utils.fake_libvirt import failure
 from tests.unit.plugins.module_utils.media.discs import SIZE, create_iso, descriptor, primary
-from tests.unit.plugins.module_utils.media.shelf import Pool, Volume, host_with
+from tests.unit.plugins.module_utils.media.fake_pools import Pool, Volume, host_with
 
 WONDER = OsMedium("wonder1", "x86_64", True, True, "boot/vmlinuz", "", ("jeos",))
 FACTS = {

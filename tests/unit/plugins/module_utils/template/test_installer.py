@@ -60,7 +60,7 @@ from tests.unit.plugins.module_utils.media.discs import (
     primary,
     validation_entry,
 )
-from tests.unit.plugins.module_utils.media.shelf import Pool, Volume, host_with
+from tests.unit.plugins.module_utils.media.fake_pools import Pool, Volume, host_with
 
 EFI = create_iso(catalog=validation_entry(0xEF) + boot_entry())
 PLAIN = create_iso(primary(volume="Plain"), boot_record(), descriptor(255))

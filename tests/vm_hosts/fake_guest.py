@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs on a host, in a new network namespace, in place of the guest of a paused VM: `stand_in.py PID TAP,MAC,IP...`.
+"""Replaces the guest of a paused VM, in a new network namespace of the host: `fake_guest.py PID TAP,MAC,IP...`.
 
 It takes the tap devices from the QEMU process, and relays their frames to the kernel of the host, with the offloads of
 a virtio NIC. Port 5001 discards data, and port 5002 sends data.
