@@ -42,7 +42,7 @@ _UNIQUE_SUBOPTIONS: Mapping[str, Collection[str]] = {
 
 def vm_arguments() -> dict[str, Any]:
     """Return the argument spec of a module that manages one VM."""
-    return {name: entry for name, entry in INDEX["options"].items() if name not in INDEX["among_others"]}
+    return {name: entry for name, entry in INDEX["options"].items() if name not in INDEX["fleet_options"]}
 
 
 def member_arguments() -> dict[str, Any]:

@@ -235,13 +235,13 @@ def index() -> dict[str, Any]:
     """Return the generated data (argument_spec_data.py) that modules read instead of the declarations."""
     return {
         "options": vm_options(),
-        "among_others": list(_FLEET_OPTIONS),
+        "fleet_options": list(_FLEET_OPTIONS),
         "machine": list(DomainProperties.fields),
-        "kinds": {
+        "devices": {
             option: {
                 "class": f"{device.__module__.rpartition('.')[2]}:{device.__name__}",
                 "tag": device.tag,
-                "usual": device.always_reported,
+                "always_reported": device.always_reported,
             }
             for option, device in BY_OPTION.items()
         },

@@ -218,7 +218,7 @@ def _record(params: Mapping[str, Any]) -> Mapping[str, Any]:
 
 def _devices(params: Mapping[str, Any]) -> Mapping[str, Sequence[DeviceSpec]]:
     """Return the devices by option; raise ValidationError if two of them would have the same alias."""
-    options = [option for option in INDEX["kinds"] if option in params]
+    options = [option for option in INDEX["devices"] if option in params]
     if not options:
         return {}
     from .._domain_xml.devices import device

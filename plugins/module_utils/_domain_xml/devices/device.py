@@ -348,7 +348,7 @@ def set_alias(node: Any, name: str) -> None:
 
 def device_class(option: str) -> DeviceClass:
     """Return the device class of an option. Other classes are not imported, which keeps module calls fast."""
-    module, _colon, name = INDEX["kinds"][option]["class"].partition(":")
+    module, _colon, name = INDEX["devices"][option]["class"].partition(":")
     loaded: DeviceClass = getattr(import_module(f".{module}", __package__), name)
     return loaded
 
@@ -357,4 +357,8 @@ def device_classes_in(domain: Any) -> list[DeviceClass]:
     """Return the device classes to report for a domain: those in its XML, and those that are always reported."""
     devices = domain.find("devices")
     tags = {node.tag for node in devices} if devices is not None else set()
-    return [device_class(option) for option, entry in INDEX["kinds"].items() if entry["usual"] or entry["tag"] in tags]
+    return [
+        device_class(option)
+        for option, entry in INDEX["devices"].items()
+        if entry["always_reported"] or entry["tag"] in tags
+    ]

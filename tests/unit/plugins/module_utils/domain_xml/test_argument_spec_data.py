@@ -45,7 +45,7 @@ def test_data_equals_the_declarations() -> None:
 
 
 def test_device_class_by_option() -> None:
-    assert {option: device_class(option) for option in INDEX["kinds"]} == BY_OPTION
+    assert {option: device_class(option) for option in INDEX["devices"]} == BY_OPTION
 
 
 @pytest.mark.parametrize("option", BY_OPTION)
