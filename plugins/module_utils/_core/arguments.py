@@ -54,11 +54,11 @@ def _float(value: Any) -> Any:
 # For each option type: the conversion, the expected value, and an example.
 _TYPES: Mapping[str, tuple[Callable[[Any], Any], str, str]] = {
     "str": (_text, "text", "put it in quotes"),
-    "path": (_text, "a path", "write it like /srv/images"),
+    "path": (_text, "a path", "use a value such as /srv/images"),
     "bool": (validation.check_type_bool, "a boolean", "write true or false"),
-    "int": (_int, "a whole number", "write it like 4"),
-    "float": (_float, "a number", "write it like 0.5"),
-    "dict": (validation.check_type_dict, "a dictionary", "write it like {key: value}"),
+    "int": (_int, "a whole number", "use a value such as 4"),
+    "float": (_float, "a number", "use a value such as 0.5"),
+    "dict": (validation.check_type_dict, "a dictionary", "use a value such as {key: value}"),
     "list": (validation.check_type_list, "a list", "begin each entry with '- '"),
 }
 

@@ -72,7 +72,7 @@ class PatternText(Text):
     def normalize(self, value: Any) -> Any:
         text = super().normalize(value)
         if text is not None and not self.form.fullmatch(text):
-            raise ValidationError(f"{self.name} '{text[:60]}' is not understood; write it like {self.example}.")
+            raise ValidationError(f"{self.name} '{text[:60]}' is invalid; use a value such as {self.example}.")
         return text
 
 
@@ -109,7 +109,7 @@ class Mac(Text):
             # YAML 1.1 reads digits separated by colons as a base-60 number.
             raise ValidationError(f"{self.name} {value} was read as a number; write the MAC address in quotes.")
         if not self._FORM.fullmatch(text):
-            raise ValidationError(f"{self.name} '{value}' is not a MAC address; write it like 52:54:00:12:34:56.")
+            raise ValidationError(f"{self.name} '{value}' is not a MAC address; use a value such as 52:54:00:12:34:56.")
         if int(text[:2], 16) & 1:
             raise ValidationError(
                 f"{self.name} '{value}' is a multicast address; the first byte must be even, as in 52:54:00:12:34:56."

@@ -18,5 +18,6 @@ def parse_subnet(option: str, value: Any) -> IPv4Network | IPv6Network:
         return ip_network("" if "%" in str(value) else str(value))
     except ValueError as error:
         raise ValidationError(
-            f"{option} {str(value)[:60]!r} is not an IP address or a subnet; write it like 192.0.2.5 or 192.0.2.0/24."
+            f"{option} {str(value)[:60]!r} is not an IP address or a subnet; use a value such as 192.0.2.5 or "
+            "192.0.2.0/24."
         ) from error

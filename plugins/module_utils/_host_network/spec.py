@@ -212,12 +212,12 @@ def _syntax_errors(network: Entry) -> Iterator[str]:
     for host, value in network.get("addresses", {}).items():
         for text in _as_list(value):
             if not _is_interface_address(text):
-                yield f"'{text}' of {host} is not a host address with a prefix; write it like 192.0.2.11/24."
+                yield f"'{text}' of {host} is not a host address with a prefix; use a value such as 192.0.2.11/24."
     vxlan = network.get("vxlan", {})
     group = [vxlan["group"]] if "group" in vxlan else []
     for text in (*network.get("gateway", ()), *network.get("dns", ()), *vxlan.get("peers", ()), *group):
         if "%" in text or not is_address(text):
-            yield f"'{text}' is not an IP address; write it like 192.0.2.1."
+            yield f"'{text}' is not an IP address; use a value such as 192.0.2.1."
 
 
 def _is_interface_address(text: str) -> bool:

@@ -100,7 +100,7 @@ def renewal_reason(host: Hypervisor, identity: Identity, chain: str, days: int, 
 
 def _validate(params: Params) -> None:
     if not (params["ca_directory"] or "").startswith("/"):
-        raise ValidationError("ca_directory must be an absolute path; set it like /srv/kvm-ca or ~/kvm-ca.")
+        raise ValidationError("ca_directory must be an absolute path; use a value such as /srv/kvm-ca or ~/kvm-ca.")
     for identity in params["hosts"]:
         if "request" not in identity:
             raise ValidationError("hosts must be results of the phase prepare; enable certificates for all hosts.")

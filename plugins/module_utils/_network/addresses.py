@@ -126,7 +126,9 @@ class Destination(Field):
         try:
             return str(ipaddress.ip_network(value))
         except ValueError as error:
-            raise ValidationError(f"{self.name} '{value}' is not a subnet; write it like 192.0.2.0/24.") from error
+            raise ValidationError(
+                f"{self.name} '{value}' is not a subnet; use a value such as 192.0.2.0/24."
+            ) from error
 
 
 class Gateway(Field):

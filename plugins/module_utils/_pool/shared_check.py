@@ -148,7 +148,7 @@ def _compare(host: Hypervisor, pool: Any, probe: Probe, timeout: float) -> None:
     deadline = time.monotonic() + timeout
     while not _is_same_storage(host, pool, probe):
         if time.monotonic() >= deadline:
-            problem = f"Pool '{name}' is another storage than on {first_host}"
+            problem = f"Pool '{name}' is not the same storage as on {first_host}"
             raise KvmError(f"{problem}; use the same storage on all hosts, or do not set shared.")
         time.sleep(1)
     if "name" in probe:

@@ -95,5 +95,5 @@ def port_range(text: str) -> range:
     """Return the ports of a text such as 49152-49215, or none for "". Raise ValidationError for other texts."""
     match = re.fullmatch(r"(\d{1,5})-(\d{1,5})", text, re.ASCII)
     if text and not (match and 1024 <= int(match[1]) < int(match[2]) <= 65535):
-        raise ValidationError(f"'{text}' is not a range of ports from 1024 to 65535; write it like 49152-49215.")
+        raise ValidationError(f"'{text}' is not a range of ports from 1024 to 65535; use a value such as 49152-49215.")
     return range(int(match[1]), int(match[2]) + 1) if match else range(0)

@@ -34,7 +34,9 @@ def _number(mac: str) -> int:
 def parse_range(text: str) -> range:
     """Return the addresses of "FIRST-LAST" as numbers. Raise ValidationError if the range is invalid."""
     if text.count("-") != 1:
-        raise ValidationError(f"mac_range '{text[:60]}' is invalid; write it like 52:54:00:10:00:00-52:54:00:10:ff:ff.")
+        raise ValidationError(
+            f"mac_range '{text[:60]}' is invalid; use a value such as 52:54:00:10:00:00-52:54:00:10:ff:ff."
+        )
     first, last = (_MAC.normalize(mac.strip()) for mac in text.split("-"))
     if first > last:
         raise ValidationError(f"mac_range '{text}' ends before it starts; swap the addresses.")

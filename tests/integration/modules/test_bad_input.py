@@ -187,7 +187,7 @@ CASES: list[Any] = [
     template_case("is not valid", src=TINY, name="a/b"),
     vm_case("unknown option 'colour'; ansible-doc lists the options.", colour="red"),
     vm_case("state 'runing' is not supported; did you mean 'running'?", state="runing"),
-    vm_case("vcpus 'two' is not a whole number; write it like 4.", vcpus="two"),
+    vm_case("vcpus 'two' is not a whole number; use a value such as 4.", vcpus="two"),
     vm_case("vcpus is not a whole number", vcpus=[1]),
     vm_case("disks, entry 1 'vda' is not a dictionary", disks="vda"),
     vm_case("cloud_init 'yes' is not a dictionary", cloud_init="yes"),

@@ -20,7 +20,7 @@ SHARED_PATH, LOCAL_PATH, MEDIA_PATH = "/srv/shared/t-storage", "/var/lib/t-stora
 SHARED = {"name": f"{PREFIX}shared", "target": SHARED_PATH, "shared": True, "role": "templates"}
 LOCAL = {"name": f"{PREFIX}local", "target": LOCAL_PATH, "shared": True}
 MEDIA = {"name": f"{PREFIX}media", "target": MEDIA_PATH, "shared": True, "read_only": True, "role": "iso"}
-OTHER = "Pool '{}' is another storage than on h1.lab; use the same storage on all hosts, or do not set shared."
+OTHER = "Pool '{}' is not the same storage as on h1.lab; use the same storage on all hosts, or do not set shared."
 
 
 def clean(lab: Lab) -> None:

@@ -75,7 +75,7 @@ class UtcTimestamp(PatternText):
             timestamp = datetime.fromisoformat(text.replace(" ", "T").replace("Z", "+00:00"))
         except ValueError as error:
             raise ValidationError(
-                f"{self.name} '{text[:60]}' is not a valid time; write it like {self.example}."
+                f"{self.name} '{text[:60]}' is not a valid time; use a value such as {self.example}."
             ) from error
         if timestamp.tzinfo is not None:
             timestamp = timestamp.astimezone(timezone.utc)

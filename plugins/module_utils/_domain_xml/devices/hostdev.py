@@ -59,7 +59,7 @@ class PciAddress(PatternText):
         match = _PCI.fullmatch(str(value))
         if not match:
             raise ValidationError(
-                f"{self.name} '{str(value)[:60]}' is not a PCI address; write it like {self.example}."
+                f"{self.name} '{str(value)[:60]}' is not a PCI address; use a value such as {self.example}."
             )
         numbers = [int(number or "0", 16) for number in match.groups()]
         return "{:04x}:{:02x}:{:02x}.{:x}".format(*numbers)

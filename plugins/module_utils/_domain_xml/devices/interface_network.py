@@ -283,7 +283,7 @@ class Parameters(KeyValueMap):
     def _text(self, value: Any) -> str:
         text = check_xml_text(self.name, value)
         if not self.form.fullmatch(text):
-            raise ValidationError(f"{self.name}: invalid value '{text[:60]}'; write it like IP: 192.0.2.5.")
+            raise ValidationError(f"{self.name}: invalid value '{text[:60]}'; use a value such as IP: 192.0.2.5.")
         return text
 
     def matches(self, current: Any, requested: Any) -> bool:

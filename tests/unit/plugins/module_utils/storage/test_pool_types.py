@@ -324,7 +324,7 @@ REJECTED_OPTIONS: list[tuple[dict[str, Any], str]] = [
         {**NFS, "source": {"host": "h", "dir": "/e", "format": "cifs", "protocol_version": "3"}},
         "protocol_version is only supported for NFS, not for cifs",
     ),
-    ({**NFS, "source": {"host": "h", "dir": "/e", "protocol_version": "v4"}}, "write it like '4.1'"),
+    ({**NFS, "source": {"host": "h", "dir": "/e", "protocol_version": "v4"}}, "use a value such as '4.1'"),
     (
         {**LOGICAL, "target": "/dev/elsewhere"},
         "target is not supported for type logical, because libvirt derives it from the name",
@@ -352,7 +352,7 @@ REJECTED_OPTIONS: list[tuple[dict[str, Any], str]] = [
     ({"type": "scsi", "source": {"adapter": {"type": "scsi_host"}}}, "type scsi_host requires name"),
     ({"type": "scsi", "source": {"adapter": {"type": "fc_host", "wwnn": WWN["wwnn"]}}}, "type fc_host requires wwpn"),
     ({"type": "scsi", "source": {"adapter": {**FC, "name": "x"}}}, "type fc_host does not support name"),
-    ({"type": "scsi", "source": {"adapter": {**FC, "wwnn": "5"}}}, "adapter.wwnn '5' is not understood"),
+    ({"type": "scsi", "source": {"adapter": {**FC, "wwnn": "5"}}}, "adapter.wwnn '5' is invalid"),
     ({"type": "rbd", "source": {"name": "x"}}, "requires host in 'source'"),
     ({**RBD, "target": "/s"}, "type rbd does not support target"),
     ({"type": "gluster", "source": {"host": "h"}}, "requires name in 'source'"),

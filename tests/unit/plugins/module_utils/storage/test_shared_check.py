@@ -89,7 +89,7 @@ def test_hosts_with_the_same_storage(host: Hypervisor, contents: dict[str, bytes
 
 def test_another_storage(host: Hypervisor, contents: dict[str, bytes]) -> None:
     (probe,) = probes = write(host)
-    message = f"Pool '{POOL}' is another storage than on {probe['host']}; {SAME_STORAGE}"
+    message = f"Pool '{POOL}' is not the same storage as on {probe['host']}; {SAME_STORAGE}"
     contents[probe["name"]] = b""
     assert differences(host, probes) == message
     delete_volumes(host, probe["name"])
@@ -122,7 +122,9 @@ def test_volumes_of_read_only_pools_and_luns(host: Hypervisor) -> None:
         assert [("name" in probe, len(probe["volumes"])) for probe in probes] == [(False, 0), (False, 2)]
         assert differences(host, probes, dry_run) == ""
     delete_volumes(host, "a")
-    assert differences(host, probes) == f"Pool '{POOL}' is another storage than on {probes[1]['host']}; {SAME_STORAGE}"
+    assert (
+        differences(host, probes) == f"Pool '{POOL}' is not the same storage as on {probes[1]['host']}; {SAME_STORAGE}"
+    )
 
 
 def test_check_mode_writes_and_deletes_nothing(host: Hypervisor) -> None:

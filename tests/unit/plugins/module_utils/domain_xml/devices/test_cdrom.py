@@ -350,8 +350,8 @@ INVALID: list[tuple[dict[str, Any], str]] = [
     ({"cdroms": [{"url": "http://h/a", "readahead": "1000B"}]}, "readahead 1000 must be a multiple of 512 bytes"),
     ({"cdroms": [{"path": "/a\x07"}]}, "path contains the character U+0007"),
     ({"cdroms": [{}, {}]}, "cdroms, entry 2: name is required for every drive except the first; set 'name'."),
-    ({"cdroms": [{"target": "vda"}]}, "target 'vda' is not understood; write it like sda."),
-    ({"floppies": [{"target": "fdc"}]}, "target 'fdc' is not understood; write it like fda."),
+    ({"cdroms": [{"target": "vda"}]}, "target 'vda' is invalid; use a value such as sda."),
+    ({"floppies": [{"target": "fdc"}]}, "target 'fdc' is invalid; use a value such as fda."),
     (
         {"cdroms": [{"name": "a"}], "floppies": [{"name": "a"}]},
         "The name 'a' is already used by another device of the VM",

@@ -254,12 +254,12 @@ INVALID: list[InvalidCase] = [
         "the password has 9 characters, but VNC supports only 8; shorten it.",
     ),
     ("graphics", [{"password": "a\x00b"}], "", "password contains the character U+0000"),
-    ("graphics", [{"password_valid_until": "soon"}], "", "password_valid_until 'soon' is not understood"),
+    ("graphics", [{"password_valid_until": "soon"}], "", "password_valid_until 'soon' is invalid"),
     (
         "graphics",
         [{"password_valid_until": "2031-13-01T00:00:00"}],
         "",
-        "is not a valid time; write it like 2031-05-01T12",
+        "is not a valid time; use a value such as 2031-05-01T12",
     ),
     (
         "graphics",

@@ -174,7 +174,7 @@ INVALID: list[InvalidCase] = [
         "",
         "serial: iobase is not supported with target_type usb-serial",
     ),
-    ("serials", [{"iobase": "1016"}], "", "iobase '1016' is not understood; write it like 0x402."),
+    ("serials", [{"iobase": "1016"}], "", "iobase '1016' is invalid; use a value such as 0x402."),
 ]
 
 LIVE: list[LiveCase] = [

@@ -94,7 +94,7 @@ INVALID: list[InvalidCase] = [
         "",
         "tpm: version is not supported with backend external",
     ),
-    ("tpm", {"encryption_secret": "x"}, "", "encryption_secret 'x' is not understood; write it like"),
+    ("tpm", {"encryption_secret": "x"}, "", "encryption_secret 'x' is invalid; use a value such as"),
 ]
 
 LIVE: list[LiveCase] = [

@@ -99,9 +99,9 @@ CHANGED: list[ChangedCase] = [
 ]
 
 INVALID: list[InvalidCase] = [
-    ({"wwn": "5000"}, "wwn '5000' is not understood; write it like '5000c50015ea71aa'."),
-    ({"vendor": "a name too long"}, "vendor 'a name too long' is not understood"),
-    ({"product": "a product's name too long"}, "is not understood"),
+    ({"wwn": "5000"}, "wwn '5000' is invalid; use a value such as '5000c50015ea71aa'."),
+    ({"vendor": "a name too long"}, "vendor 'a name too long' is invalid"),
+    ({"product": "a product's name too long"}, "is invalid"),
     ({"queues": 1025}, "queues 1025 is out of range; choose 1 to 1024."),
     ({"rotation_rate": 65535}, "rotation_rate 65535 is out of range"),
 ]

@@ -140,8 +140,8 @@ UNMANAGED: list[UnmanagedCase] = [
 INVALID: list[InvalidCase] = [
     ("filesystems", [{"target": "data"}], "File system data: source is required"),
     ("filesystems", [{**DIRECTORY, "socket": "/s"}], "source and socket are mutually exclusive"),
-    ("filesystems", [{"source": "srv", "target": "data"}], "source 'srv' is not understood"),
-    ("filesystems", [{"source": "/srv", "target": "x" * 37}], "is not understood"),
+    ("filesystems", [{"source": "srv", "target": "data"}], "source 'srv' is invalid"),
+    ("filesystems", [{"source": "/srv", "target": "x" * 37}], "is invalid"),
     ("filesystems", [DIRECTORY, DIRECTORY], "filesystems: duplicate entry for data; remove one of them."),
     ("filesystems", [{**DIRECTORY, "readonly": True}], "readonly is not supported with driver virtiofs"),
     (
@@ -152,7 +152,7 @@ INVALID: list[InvalidCase] = [
     ("filesystems", [{**DIRECTORY, "file_mode": "0644"}], "file_mode is not supported with driver virtiofs"),
     ("filesystems", [{**NINE_P, "queue_size": 3}], "queue_size is not supported with driver 9p"),
     ("filesystems", [{**NINE_P, "daemon": {"cache": "none"}}], "daemon is not supported with driver 9p"),
-    ("filesystems", [{**NINE_P, "file_mode": "rw"}], "file_mode 'rw' is not understood"),
+    ("filesystems", [{**NINE_P, "file_mode": "rw"}], "file_mode 'rw' is invalid"),
 ]
 
 LIVE: list[LiveCase] = [

@@ -39,8 +39,8 @@ CHANGED: list[ChangedCase] = [
 UNMANAGED: list[UnmanagedCase] = []
 
 INVALID: list[InvalidCase] = [
-    ("leases", [{"lockspace": " ", "key": "k", "path": "/l"}], "lockspace ' ' is not understood"),
-    ("leases", [{"lockspace": "l", "key": "k", "path": "l"}], "path 'l' is not understood"),
+    ("leases", [{"lockspace": " ", "key": "k", "path": "/l"}], "lockspace ' ' is invalid"),
+    ("leases", [{"lockspace": "l", "key": "k", "path": "l"}], "path 'l' is invalid"),
     ("leases", [{"lockspace": "l", "key": "k", "path": "/l"}] * 2, "duplicate entry for l k;"),
 ]
 

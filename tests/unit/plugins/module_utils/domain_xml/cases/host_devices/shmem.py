@@ -76,7 +76,7 @@ CHANGED: list[ChangedCase] = [
 UNMANAGED: list[UnmanagedCase] = []
 
 INVALID: list[InvalidCase] = [
-    ("shmems", [{"name": "a/b"}], "name 'a/b' is not understood"),
+    ("shmems", [{"name": "a/b"}], "name 'a/b' is invalid"),
     ("shmems", [{"name": "a", "size": "3MiB"}], "size '3MiB' must be a power of two of at least 1MiB"),
     ("shmems", [{"name": "a", "size": "512KiB"}], "must be a power of two of at least 1MiB"),
     ("shmems", [{"name": "a", "model": "ivshmem-plain", "server": "/s"}], "server requires model ivshmem-doorbell"),

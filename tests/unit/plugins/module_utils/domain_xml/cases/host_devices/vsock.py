@@ -53,7 +53,7 @@ UNMANAGED: list[UnmanagedCase] = []
 INVALID: list[InvalidCase] = [
     ("vsock", {"cid": "2"}, "cid 2 is out of range; choose 3 to 4294967294, or auto."),
     ("vsock", {"cid": "4294967295"}, "is out of range"),
-    ("vsock", {"cid": "any"}, "cid 'any' is not understood"),
+    ("vsock", {"cid": "any"}, "cid 'any' is invalid"),
     ("vsock", {"cid": ""}, "is out of range"),
 ]
 

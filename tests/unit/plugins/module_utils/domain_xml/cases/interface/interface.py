@@ -70,7 +70,7 @@ INVALID: list[InvalidCase] = [
     ({"model": "rtl8139", "driver": "vhost"}, "driver requires a virtio model"),
     ({"model": "igb", "host_offloads": {"csum": False}}, "host_offloads requires a virtio model"),
     ({"target": "vnet7"}, "target 'vnet7' is reserved for generated names of libvirt"),
-    ({"target": "sixteen-letters-"}, "is not understood"),
+    ({"target": "sixteen-letters-"}, "is invalid"),
     ({"rom": {"enabled": False, "bar": True}}, "rom.bar and file are not supported with 'enabled: false'"),
     ({"mtu": 65536}, "mtu 65536 is out of range"),
 ]

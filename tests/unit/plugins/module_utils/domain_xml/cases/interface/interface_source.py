@@ -120,7 +120,7 @@ INVALID: list[InvalidCase] = [
     ({"bridge": "br0", "portgroup": "x"}, "portgroup requires a network"),
     ({"virtualport": {"type": "openvswitch", "manager_id": 3}}, "manager_id is not supported with type openvswitch"),
     ({"virtualport": {"type": "none", "profile": "x"}}, "type none does not support other options"),
-    ({"virtualport": {"type": "openvswitch", "interface_id": "x"}}, "interface_id 'x' is not understood"),
+    ({"virtualport": {"type": "openvswitch", "interface_id": "x"}}, "interface_id 'x' is invalid"),
     ({"virtualport": {"type": "openvswitch", "profile": "x" * 40}}, "is too long; use up to 39"),
 ]
 

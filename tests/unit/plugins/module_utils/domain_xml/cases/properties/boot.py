@@ -184,10 +184,10 @@ INVALID: list[InvalidCase] = [
     ({"boot": {"order": []}}, r"boot\.order must not be empty"),
     ({"boot": {"menu": False, "menu_timeout": 1}}, "menu_timeout is not supported with 'menu: false'"),
     ({"boot": {"menu_timeout": 65536}}, "menu_timeout 65536 is out of range"),
-    ({"kernel": "vmlinuz"}, "kernel 'vmlinuz' is not understood; write it like /boot/vmlinuz"),
+    ({"kernel": "vmlinuz"}, "kernel 'vmlinuz' is invalid; use a value such as /boot/vmlinuz"),
     ({"cmdline": "quiet"}, "VM 'a': cmdline requires kernel"),
     ({"kernel": "", "initrd": "/i"}, "VM 'a': initrd requires kernel"),
-    ({"smbios": {"bios": {"date": "yesterday"}}}, r"smbios\.bios\.date 'yesterday' is not understood"),
+    ({"smbios": {"bios": {"date": "yesterday"}}}, r"smbios\.bios\.date 'yesterday' is invalid"),
 ]
 
 FACTS: list[FactsCase] = [

@@ -171,7 +171,7 @@ INVALID: list[InvalidCase] = [
         {"cpu": {"mode": "maximum", "vendor_id": "AuthenticAMD"}},
         "vendor_id is not supported with mode maximum; use mode custom or host-model",
     ),
-    ({"cpu": {"mode": "host-model", "vendor_id": "AMD"}}, "vendor_id 'AMD' is not understood"),
+    ({"cpu": {"mode": "host-model", "vendor_id": "AMD"}}, "vendor_id 'AMD' is invalid"),
     ({"cpu": {"features": {"aes": "on"}}}, "features has 'on' for 'aes'"),
     ({"cpu": {"topology": {"sockets": 0}}}, r"cpu\.topology\.sockets 0 is out of range"),
     (

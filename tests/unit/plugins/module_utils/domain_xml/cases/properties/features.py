@@ -151,7 +151,7 @@ INVALID: list[InvalidCase] = [
         {"features": {"hyperv": {"stimer": False, "stimer_direct": True}}},
         "stimer_direct is not supported with 'stimer: false'",
     ),
-    ({"features": {"hyperv": {"vendor_id": "x" * 13}}}, "vendor_id 'xxxxxxxxxxxxx' is not understood"),
+    ({"features": {"hyperv": {"vendor_id": "x" * 13}}}, "vendor_id 'xxxxxxxxxxxxx' is invalid"),
     ({"features": {"kvm": {"dirty_ring": 5000}}}, "dirty_ring 5000 is not a power of two"),
 ]
 

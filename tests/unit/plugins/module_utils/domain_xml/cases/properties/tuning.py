@@ -128,7 +128,7 @@ INVALID: list[InvalidCase] = [
     ),
     ({"cputune": {"vcpu_pins": {"all": "0"}}}, "vcpu_pins: key 'all' is not a number"),
     ({"cputune": {"vcpu_pins": {"0": "^0"}}}, r"vcpu_pins: '\^0' for 0 is not a valid set of CPUs"),
-    ({"cputune": {"emulator_pin": "x"}}, "emulator_pin 'x' is not understood"),
+    ({"cputune": {"emulator_pin": "x"}}, "emulator_pin 'x' is invalid"),
     ({"cputune": {"shares": 1}}, "shares 1 is out of range; choose 2 to 262144"),
     ({"cputune": {"quota": 5}}, "quota 5 is out of range"),
     ({"cputune": {"period": 5}}, "period 5 is out of range"),
