@@ -53,8 +53,8 @@ options:
     description:
       - Names of VMs that existed on this host when the VMs were assigned to hosts. If such a VM is in O(vms) but no
         longer exists, the task fails. The VM may have moved to another host and must not be created twice.
-      - If set, all other missing VMs in O(vms) are created, even if they were migrated from this host. Only set it if
-        they exist on no other host.
+      - Only set this option after you have searched all hosts for the VMs. A missing VM that is not in this list then
+        counts as new. It is created even if this host has a record that the VM was migrated to another host.
       - If set, a VM with high availability that is on another host is skipped with a warning. Its state is V(moved).
     type: list
     elements: str
@@ -71,7 +71,7 @@ options:
         type: int
         default: 1
       position:
-        description: Number of this host, starting at V(0).
+        description: Index of this host among the hosts, starting at V(0).
         type: int
         default: 0
   parallel:
@@ -82,10 +82,12 @@ options:
     default: 4
   turn:
     description:
-      - Only change, wait for, and return the VMs of this turn. All VMs in O(vms) are checked.
-      - If a VM fails, the task succeeds and the error is returned in RV(errors). A last call without O(turn) tries the
-        VM again.
-      - If set to an empty list, nothing is changed, and RV(turns) contains the turns to call.
+      - Only change, wait for, and return the VMs of one turn. All VMs in O(vms) are still checked.
+      - A turn is a group of VMs with the same O(vms[].start_order). VMs to be stopped, saved, or deleted have separate
+        turns, which come first. Each turn is identified by two numbers, such as V([1, 2]).
+      - If set to an empty list, nothing is changed, and RV(turns) contains the values for the following calls.
+      - If this option is set and a change of a VM fails, the task succeeds and returns the error in RV(errors). Call
+        the module without O(turn) at the end to try the VM again.
       - If not set, all VMs are changed, turn by turn.
       - The role P(kvmops.datacenter.vm_fleet#role) uses this option to apply O(vms[].start_order) across hosts.
     type: list

@@ -13,7 +13,9 @@ author:
   - KVM Ops (@kvmops)
 description:
   - Create, update, start, stop, and undefine storage pools on a libvirt host.
-  - This module never deletes volumes or files.
+  - Removing a pool does not delete its volumes or files.
+  - With O(build=true), libvirt formats devices on which it recognizes no data. This overwrites data without a known
+    signature.
 extends_documentation_fragment:
   - kvmops.datacenter.lists.pools
   - kvmops.datacenter.kvm.connection

@@ -24,7 +24,7 @@ _OPTIONS: dict[str, Any] = {
                 "Images on shared storage that other hosts use, by host. They are not deleted. "
                 "M(kvmops.datacenter.kvm_vm_info) returns the images of a host as RV(ignore:images_in_use)."
             ),
-            "V(null) means that the images of a host are unknown. It may then use any image on shared storage.",
+            "V(null) means that the images of a host are unknown. That host may then use any image on shared storage.",
             (
                 "If not set, only the disks of deleted VMs are deleted from shared storage. Templates and other "
                 "volumes are not deleted, because a stopped VM of another host may need them."

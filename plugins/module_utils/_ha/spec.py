@@ -21,7 +21,7 @@ OPTIONS: dict[str, Any] = {
         "int",
     ),
     "prefer": option(
-        "Hosts on which the cluster prefers to start the VM, the best one first. It moves no running VM for this.",
+        "Preferred hosts for starting the VM, in order of preference. A running VM is not moved to a preferred host.",
         "list",
         elements="str",
     ),
@@ -40,8 +40,8 @@ OPTIONS: dict[str, Any] = {
     "keep_apart": option("VMs that run on other hosts than this one, if possible.", "list", elements="str"),
     "monitor_interval": option("Seconds between two checks of the VM. Initially V(10).", "int"),
     "max_restarts": option(
-        "Number of restarts on the same host before the VM is started on another one. Failures are forgotten after 5 "
-        "minutes without one. Initially V(2).",
+        "Number of restarts on the same host before the VM is started on another one. The count is reset 5 "
+        "minutes after the last failure. Initially V(2).",
         "int",
     ),
     "stop_timeout": option(

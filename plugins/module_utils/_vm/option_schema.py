@@ -60,7 +60,8 @@ _LIFECYCLE_OPTIONS: dict[str, Any] = {
         "from. The other disks, the addresses, and the firmware variables do not change.\n"
         "A running VM is only rebuilt with O(apply=restart), O(state=restarted), or O(state=stopped). Otherwise, "
         "RV(ignore:restart_required) lists the template, and a later run rebuilds the VM when it is stopped.\n"
-        "The replaced disk is kept until the next rebuild. If O(template) is set back, the VM gets it again.",
+        "By default, the replaced disk is kept until the next rebuild. To roll back to this disk, set O(template) to "
+        "the previous template and version.",
         "bool",
         default=False,
     ),
@@ -125,7 +126,11 @@ _METADATA_OPTIONS: dict[str, Any] = {
         "Keys that are not listed do not change. The value V(absent) removes a key.",
         "dict",
     ),
-    "fleet": option("Fleet of the VM. An empty string removes it."),
+    "fleet": option(
+        "Name of the fleet of the VM. A fleet is a group of VMs that M(kvmops.datacenter.kvm_fleet) manages together. "
+        "A purge of the fleet deletes members that are not listed.\n"
+        "An empty string removes the VM from its fleet."
+    ),
     "autostart": option("Start the VM when the host boots.", "bool"),
     "ha": HA,
 }
