@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Check links, names, and examples in the documentation, and print the problems.
 
-A fenced block that starts with ```` ```yaml title="path" ```` must be identical to the file at that path.
+A fenced block that starts with ```` ```yaml title="path" ```` must be identical to the file at that path. With
+`excerpt="path"`, its lines must occur in the file. A line with `...` stands for omitted lines.
 """
 
 from __future__ import annotations
@@ -19,6 +20,8 @@ from tools.testing.sanity import tracked
 LINK = re.compile(r"(?<!!)\[[^\]]*\]\(([^)\s]+)\)")
 FENCE = re.compile(r"^(?P<fence>```+)(?P<info>[^\n]*)\n(?P<body>.*?)^(?P=fence) *$", re.MULTILINE | re.DOTALL)
 TITLE = re.compile(r'title="([^"]+)"')
+EXCERPT = re.compile(r'excerpt="([^"]+)"')
+OMISSION = re.compile(r"^ *\.\.\.\n", re.MULTILINE)
 HEADING = re.compile(r"^#+ +(.+?) *$", re.MULTILINE)
 PATH = re.compile(r"`((?:docs|examples|extensions|inventories|playbooks|plugins|roles|tests|tools)/[\w./-]+)`")
 COLLECTION_NAME = re.compile(r"\bkvmops\.datacenter\.(\w+)")
@@ -63,6 +66,28 @@ def example_problems(root: Path, text: str) -> Iterator[str]:
                 yield f"example {name}: the block differs from the file"
 
 
+def is_excerpt(excerpt: str, text: str) -> bool:
+    """Return whether a text contains the lines of an excerpt in the same order. Empty lines are ignored."""
+    parts = (re.escape(without_empty_lines(part)) for part in OMISSION.split(excerpt))
+    return bool(re.search("^" + r"(?:.*\n)*?".join(parts), without_empty_lines(text), re.MULTILINE))
+
+
+def without_empty_lines(text: str) -> str:
+    """Return the lines of a text that are not empty."""
+    return "".join(f"{line}\n" for line in text.splitlines() if line)
+
+
+def excerpt_problems(root: Path, text: str) -> Iterator[str]:
+    """Yield excerpts that do not occur in their file."""
+    for block in FENCE.finditer(text):
+        for name in EXCERPT.findall(block["info"]):
+            file = root / name
+            if not file.is_file():
+                yield f"excerpt {name}: the file does not exist"
+            elif not is_excerpt(block["body"], file.read_text(encoding="utf-8")):
+                yield f"excerpt {name}: the file does not contain these lines"
+
+
 def exists(root: Path, name: str) -> bool:
     """Return whether kvmops.datacenter.NAME is a plugin, role, playbook, or action group."""
     plugins = (root / "plugins" / plugin_type / f"{name}.py" for plugin_type in PLUGIN_TYPES)
@@ -86,6 +111,7 @@ def page_problems(root: Path, page: Path) -> Iterator[str]:
     links = (link_problem(page, target) for target in LINK.findall(FENCE.sub("", text)))
     yield from filter(None, links)
     yield from example_problems(root, text)
+    yield from excerpt_problems(root, text)
     yield from name_problems(root, text)
 
 

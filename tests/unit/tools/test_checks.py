@@ -123,6 +123,9 @@ def test_files_of_a_role(tmp_path: Path) -> None:
             ["example playbooks/site.yml: the block differs from the file"],
         ),
         ('```yaml title="no.yml"\n---\n```\n', ["example no.yml: the file does not exist"]),
+        ('```make excerpt="Makefile"\ntest: venv\n...\n```\n', []),
+        ('```make excerpt="Makefile"\nvenv\n```\n', ["excerpt Makefile: the file does not contain these lines"]),
+        ('```make excerpt="no"\nvenv\n```\n', ["excerpt no: the file does not exist"]),
     ],
 )
 def test_links_names_and_examples_of_a_page(tmp_path: Path, text: str, problems: list[str]) -> None:
@@ -133,6 +136,14 @@ def test_links_names_and_examples_of_a_page(tmp_path: Path, text: str, problems:
         write(tmp_path / plugin)
     write(tmp_path / "page.md", text)
     assert list(docs_check.page_problems(tmp_path, tmp_path / "page.md")) == problems
+
+
+@pytest.mark.parametrize(
+    ("excerpt", "matches"),
+    [("b\nc\n", True), ("a\n  ...\n\nd\n", True), ("a\nd\n", False), ("d\n...\na\n", False), ("a\n...\ne\n", False)],
+)
+def test_excerpt_has_lines_of_the_file_in_their_order(excerpt: str, matches: bool) -> None:
+    assert docs_check.is_excerpt(excerpt, "a\nb\n\nc\nd\n") is matches
 
 
 @pytest.mark.parametrize("name", ["checkout", "name with-1 space"])
