@@ -11,12 +11,15 @@ from __future__ import annotations
 
 import gc
 import importlib
+import inspect
 import json
 import os
 import runpy
 import signal
 import sys
 import tempfile
+import threading
+from collections.abc import Callable
 from pathlib import Path
 from typing import IO, Any
 
@@ -41,11 +44,39 @@ def main() -> None:
                 redirect(output, errors)
                 # SIGALRM ends the process without any clean-up. 0 means never.
                 signal.setitimer(signal.ITIMER_REAL, request["killed_after"])
+                if request["last_call"]:
+                    kill_after_call(*request["last_call"])
                 with testing.patch_module_args(request["arguments"]):
                     # Ends this process.
                     runpy.run_module(f"{PACKAGE}.{request['module']}", run_name="__main__", alter_sys=True)
-            os.waitpid(process, 0)
-            print(json.dumps([read(output), read(errors)]), flush=True)
+            exit_code = os.waitstatus_to_exitcode(os.waitpid(process, 0)[1])
+            print(json.dumps([read(output), read(errors), exit_code]), flush=True)
+
+
+def kill_after_call(last_call: str, count: int) -> None:
+    """Kill this process when a method of libvirt ("class.method") has returned `count` times.
+
+    Threads call libvirt one at a time. Otherwise, libvirt could still work on their calls when the next run starts.
+    """
+    lock = threading.RLock()
+
+    def wrap(name: str, method: Callable[..., Any]) -> Callable[..., Any]:
+        def call(*args: Any, **keywords: Any) -> Any:
+            nonlocal count
+            with lock:
+                result = method(*args, **keywords)
+                count -= name == last_call
+                if count == 0:
+                    os.kill(os.getpid(), signal.SIGKILL)
+                return result
+
+        return call
+
+    for class_name in ("virConnect", "virDomain", "virDomainSnapshot", "virStoragePool", "virStorageVol"):
+        libvirt_class = getattr(sys.modules["libvirt"], class_name)
+        for name, method in inspect.getmembers(libvirt_class, inspect.isfunction):
+            if not name.startswith("_"):
+                setattr(libvirt_class, name, wrap(f"{class_name}.{name}", method))
 
 
 def module_utils() -> list[str]:

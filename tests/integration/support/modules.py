@@ -6,13 +6,14 @@
 Modules of this collection run in a Python process that stays on the host (module_server.py). Ansible would send and
 compile a hundred files for each call, which takes most of the time of a test. Calls that need Ansible, because they
 transfer files, run in the background, or use other modules, go through its Python API. Playbooks, roles, and the runs
-that tests/faults interrupts use ansible-playbook.
+of tests/faults/support/killing.py use ansible-playbook.
 """
 
 from __future__ import annotations
 
 import io
 import json
+import signal
 import subprocess
 import tarfile
 import time
@@ -89,6 +90,13 @@ class Modules:
     def kill(self, host: str, module: str, seconds: float, /, **args: Any) -> None:
         """Run a module of this collection, and kill it after some seconds if it still runs."""
         self._server(host).request(module, args, killed_after=seconds)
+
+    def kill_after_call(self, host: str, module: str, call: str, count: int = 1, /, **args: Any) -> None:
+        """Run a module of this collection, and kill it when a method of libvirt, such as "virStorageVol.delete", has
+        returned `count` times. Fail if the module ends before that.
+        """
+        output, errors, exit_code = self._server(host).request(module, args, last_call=(call, count))
+        assert exit_code == -signal.SIGKILL, f"{module} ended before call {count} of {call}: {output} {errors}"
 
     def start_async(self, host: str, module: str, **args: Any) -> Callable[[], dict[str, Any]]:
         """Start a module in the background. Return a function that waits for its result."""
@@ -173,7 +181,7 @@ class _Server:
     def run(self, module: str, args: Mapping[str, Any], check: bool, diff: bool) -> dict[str, Any]:
         """Return the result of a module."""
         settings = {"_ansible_module_name": module, "_ansible_check_mode": check, "_ansible_diff": diff}
-        output, errors = self.request(module, {**args, **settings})
+        output, errors, _exit_code = self.request(module, {**args, **settings})
         assert output, errors
         result: dict[str, Any] = json.loads(output)
         if "warnings" in result:
@@ -181,17 +189,25 @@ class _Server:
             result["warnings"] = [warning["event"]["msg"] for warning in result["warnings"]]
         return result
 
-    def request(self, module: str, arguments: Mapping[str, Any], killed_after: float = 0) -> tuple[str, str]:
-        """Return the output and the error output of a module. It is killed after some seconds, unless they are 0."""
+    def request(
+        self,
+        module: str,
+        arguments: Mapping[str, Any],
+        killed_after: float = 0,
+        last_call: tuple[str, int] | None = None,
+    ) -> tuple[str, str, int]:
+        """Return the output, the error output, and the exit code of a module. It is killed after some seconds, unless
+        they are 0, or after `last_call`, see `Modules.kill_after_call`.
+        """
         requests, responses = self._process.stdin, self._process.stdout
         assert requests
         assert responses
-        request = {"module": module, "arguments": arguments, "killed_after": killed_after}
+        request = {"module": module, "arguments": arguments, "killed_after": killed_after, "last_call": last_call}
         print(json.dumps(request), file=requests, flush=True)
         response = responses.readline()
         assert response, (module, self._process.communicate())
-        output, errors = json.loads(response)
-        return output, errors
+        output, errors, exit_code = json.loads(response)
+        return output, errors, exit_code
 
 
 @cache
