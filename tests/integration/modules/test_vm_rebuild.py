@@ -98,13 +98,27 @@ def test_vm_with_snapshots_is_not_rebuilt(vm: Vm) -> None:
     assert "it has snapshots" in vm.expect_error(template="web:2", **OPTIONS)
 
 
-def test_killed_rebuilds_are_completed(vm: Vm) -> None:
+def test_killed_rebuilds_are_completed(vm: Vm, template: RunModule) -> None:
+    assert_success(template(version="3", path=f"{IMAGES}/disk.qcow2"))
     vm.ensure(template="web:1", state="paused", **OPTIONS)
-    for number in range(4):
-        version = "1" if number % 2 else "2"
-        options = {**RESTART, "template": f"web:{version}", "state": "paused", "keep_previous": number < 2}
-        vm.modules.kill(vm.host, "kvm_vm", 0.4 * (number + 1), name=vm.name, **options)
-        vm.ensure(**options)
-        assert is_version_2(vm) == (version == "2")
-        assert len(disks_of(vm)) == 1 + options["keep_previous"]
-        assert not vm.ensure(**options)["changed"]
+    for version, keep_previous, call in (
+        # The new disk is not attached yet.
+        ("2", True, "virStoragePool.createXML"),
+        # The new disk is attached, and the disk of version 1 is not deleted yet.
+        ("3", True, "virConnect.defineXML"),
+        # The VM is off, and has not returned to its previous disk yet.
+        ("2", True, "virDomain.destroy"),
+        # The VM has returned to its previous disk, and the replaced one is not deleted yet.
+        ("3", False, "virConnect.defineXML"),
+        # The replaced disk is deleted, but still in the metadata.
+        ("1", False, "virStorageVol.delete"),
+    ):
+        options = {**RESTART, "template": f"web:{version}", "state": "paused", "keep_previous": keep_previous}
+        vm.modules.kill_after_call(vm.host, "kvm_vm", call, name=vm.name, **options)
+        result = vm.ensure(**options)
+        assert result["changed"], call
+        assert (result["vm"]["state"], result["vm"]["template"]) == ("paused", f"web:{version}"), call
+        assert is_version_2(vm) == (version == "2"), call
+        assert len(disks_of(vm)) == 1 + keep_previous, call
+        assert "kvmops:journal" not in vm.xml, call
+        assert not vm.ensure(**options)["changed"], call
