@@ -26,9 +26,6 @@ IMAGE = "/var/cache/kvmops-lab/guests/hello.img"
 # More VMs than the module changes at the same time.
 VM_NAMES = [f"{P}{number}" for number in range(5)]
 VOLUMES = sorted(f"{name}-{disk}" for name in VM_NAMES for disk in ("root.qcow2", "data.qcow2", "seed.iso"))
-KILLS = 2
-# The duration of a run depends on the load of the machine.
-ATTEMPTS = 10 * KILLS
 
 PRESENT: dict[str, Any] = {
     "template": f"{P}hello",
@@ -71,7 +68,7 @@ def remaining_objects(lab: Lab, host: str) -> tuple[dict[str, bool], list[str]]:
 
 
 def check_recovery(lab: Lab, modules: Modules, host: str, defaults: dict[str, Any], moment: str) -> None:
-    """Repeat the interrupted run, and check that it completes the changes, and that a further run changes nothing."""
+    """Check that the run after an interrupted one completes the changes, and that a further run changes nothing."""
     expected = dict.fromkeys(VM_NAMES, True), VOLUMES
     result = modules(host, "kvm_fleet", **fleet(defaults))
     assert not result["failed"], (moment, result["msg"])
@@ -81,21 +78,15 @@ def check_recovery(lab: Lab, modules: Modules, host: str, defaults: dict[str, An
     assert (second_run["failed"], second_run["changed"], second_run["plan"]) == (False, False, []), (moment, second_run)
 
 
-def test_kill_module_on_host(lab: Lab, run_module: Modules, host: str, prepare_run: PrepareRun) -> None:
-    durations = {state["state"]: prepare_run(state).kill_on_host()[0] for state in (PRESENT, ABSENT)}
-    kills = 0
-    for number in range(ATTEMPTS):
-        for defaults in (PRESENT, ABSENT):
-            state = defaults["state"]
-            seconds, killed = prepare_run(defaults).kill_on_host(random.uniform(0.1, 1.0) * durations[state])
-            durations[state] = durations[state] if killed else seconds
-            kills += killed and defaults is PRESENT
-            moment = f"number {number}, {state}, {'killed' if killed else 'ended'} after {seconds:.3f} s"
-            print(moment)
-            check_recovery(lab, run_module, host, defaults, moment)
-        if kills == KILLS:
-            return
-    raise AssertionError(f"only {kills} of {ATTEMPTS} runs were still active when they were to be killed")
+def test_kill_module_on_host(lab: Lab, run_module: Modules, host: str) -> None:
+    """The module is killed after it has created or deleted a random volume. The VM of this volume is incomplete."""
+    for killed, repeated in ((PRESENT, PRESENT), (ABSENT, PRESENT), (ABSENT, ABSENT), (PRESENT, ABSENT)):
+        call = "virStoragePool.createXML" if killed is PRESENT else "virStorageVol.delete"
+        count = random.randint(1, len(VOLUMES))
+        moment = f"killed after call {count} of {call}, then {repeated['state']}"
+        run_module.kill_after_call(host, "kvm_fleet", call, count, **fleet(killed))
+        assert any("kvmops:journal" in lab.domain_xml(host, name) for name in remaining_objects(lab, host)[0]), moment
+        check_recovery(lab, run_module, host, repeated, moment)
 
 
 @pytest.mark.parametrize("defaults", [PRESENT, ABSENT], ids=["present", "absent"])
