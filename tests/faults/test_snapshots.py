@@ -47,6 +47,8 @@ class Model:
     vm: Vm
     # Each run is interrupted by the next fault, and repeated.
     faults: list[str] = field(default_factory=list)
+    # If set, each run is killed after this call of libvirt, and repeated.
+    last_call: str = ""
     blocks: dict[int, int] = field(default_factory=dict)
     snapshots: dict[str, dict[int, int]] = field(default_factory=dict)
     log: list[str] = field(default_factory=list)
@@ -56,6 +58,9 @@ class Model:
         self.log.append(" ".join(options.values()))
         if self.faults:
             self.interrupt(self.faults.pop(), options)
+        if self.last_call:
+            self.vm.modules.kill_after_call(self.vm.host, "kvm_snapshot", self.last_call, vm=self.vm.name, **options)
+            assert "kvmops:journal" in self.vm.xml, str(self.log)
         result = self.vm.modules(self.vm.host, "kvm_snapshot", vm=self.vm.name, **options)
         assert not result["failed"], f"{self.log} {result['msg']}"
         self.log.append(str(plan(result)))
@@ -162,6 +167,27 @@ def test_random_snapshots(vm: Vm, steps: int, faults: list[str], image_format: s
     assert "backing" not in vm.lab.exec(vm.host, "qemu-img", "info", "-U", model.image)
     assert_success(vm.modules(vm.host, "kvm_vm", name=vm.name, state="absent", remove_disks=True))
     assert vm.volumes() == []
+
+
+def test_killed_operations_are_completed(vm: Vm) -> None:
+    """Each operation is killed while the journal lists its volumes, which random faults do not guarantee."""
+    vm.ensure(disks=[{"name": "root", "size": "1MiB", "format": "raw"}], memory="16MiB", nics=[], state="paused")
+    volumes, model = vm.volumes(), Model(vm)
+    for operation, call in (
+        (model.create, "virDomain.snapshotCreateXML"),
+        # The VM is off, and does not use the new image yet.
+        (model.revert, "virStoragePool.createXML"),
+        # The snapshot no longer exists, and QEMU merges its images.
+        (model.delete, "virDomain.blockCommit"),
+    ):
+        model.write()
+        model.last_call = call
+        operation()
+        model.check()
+        assert vm.domain.isActive(), str(model.log)
+        assert len(vm.volumes()) == len(volumes) + len(model.snapshots), str(model.log)
+        assert "kvmops:journal" not in vm.xml, str(model.log)
+    assert (vm.volumes(), model.format) == (volumes, "raw")
 
 
 @contextmanager
