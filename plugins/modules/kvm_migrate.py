@@ -46,6 +46,7 @@ options:
         set.
       - This host must be able to log in there without a password, or with a client certificate.
       - If it is the host that a VM is on, an interrupted migration of the VM to another host is canceled.
+        If the VM came from a host that is unreachable, its interrupted migration is ended without that host.
     type: str
   migration_address:
     description: Address of the destination in the migration network. Defaults to its C(kvm_migration_address), then to

@@ -84,7 +84,6 @@ _VOLATILE = {
     "source": ("path", "tty", "portid"),
     "console": ("tty",),
     "graphics": ("port",),
-    "seed": ("fingerprint",),
 }
 
 

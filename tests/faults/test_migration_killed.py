@@ -12,9 +12,6 @@ from typing import Any
 
 import libvirt
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._migration.record import write_record
-from ansible_collections.kvmops.datacenter.plugins.module_utils._migration.spec import destination_uri
 
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
@@ -77,42 +74,3 @@ def test_kill_during_migration(lab: Lab, run_module: Modules, vm: Any, running: 
         assert lab.exec(destination, "sha256sum", f"{FOLDER}/disk.raw").split()[0] == digest, f"killed after {delays}"
         assert "kvmops" not in lab.domain_xml(destination, VM), f"killed after {delays}"
         assert not assert_success(run_module(source, "kvm_migrate", **options))["changed"]
-
-
-def interrupt(lab: Lab, vm: Any, *, arrived: bool) -> None:
-    """Leave both hosts as a run that is killed before or after it has defined a stopped VM on the destination."""
-    record = {"source": lab.libvirt("h1").getHostname(), "destination": destination_uri("h2")}
-    entries = [{"operation": "migrate", "volume": f"{POOL}/disk.raw"}]
-    write_record(Hypervisor(lab.libvirt("h1"), "qemu:///system"), VM, record, entries)
-    lab.exec("h2", "truncate", "-s", "16M", f"{FOLDER}/disk.raw")
-    if arrived:
-        lab.libvirt("h2").defineXML(vm.XMLDesc())
-
-
-def test_vm_does_not_run_twice_after_an_interruption(lab: Lab, run_module: Modules, vm: Any) -> None:
-    """Each host has a copy of the disk, so no lock of an image prevents a second start."""
-    interrupt(lab, vm, arrived=True)
-    assert_success(run_module("h2", "kvm_vm", name=VM, state="running"))
-    refused: list[tuple[str, str, dict[str, Any], str]] = [
-        ("h1", "kvm_vm", {"state": "running"}, "may be on another host"),
-        ("h1", "kvm_vm", {"state": "absent", "remove_disks": True}, "may be on another host"),
-        ("h1", "kvm_migrate", {"move_disks": [{"pool": "default"}]}, "has an interrupted migration"),
-        ("h1", "kvm_migrate", {"destination": "h1"}, "was migrated to h2"),
-        ("h2", "kvm_migrate", {"destination": "h3"}, "has an interrupted migration; run kvm_migrate for it on h1"),
-    ]
-    for host, module, options, message in refused:
-        assert message in run_module(host, module, name=VM, **options).get("msg", ""), options
-        assert locations(lab) == {"h1": False, "h2": True}, options
-    # Another URI of the same host.
-    assert_success(run_module("h1", "kvm_migrate", name=VM, destination="qemu+ssh://h2/system"))
-    assert locations(lab) == {"h2": True}
-    assert lab.exec("h1", "find", FOLDER, "-type", "f") == ""
-
-
-def test_cancel_an_interrupted_migration(lab: Lab, run_module: Modules, vm: Any) -> None:
-    interrupt(lab, vm, arrived=False)
-    for changed in (True, False):
-        assert assert_success(run_module("h1", "kvm_migrate", name=VM, destination="h1"))["changed"] == changed
-    assert lab.exec("h2", "find", FOLDER, "-type", "f") == ""
-    assert_success(run_module("h1", "kvm_vm", name=VM, state="running"))
-    assert locations(lab) == {"h1": True}

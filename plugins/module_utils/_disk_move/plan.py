@@ -71,11 +71,7 @@ def _check_vm(vm: str, state: VmState) -> None:
         raise ValidationError(
             f"VM '{vm}' is transient, so the new location of its disks cannot be saved; use another tool to move them."
         )
-    if journal.volumes_of(state.record, journal.CREATE):
-        raise ValidationError(
-            f"VM '{vm}' is incomplete, because its creation was interrupted; run kvm_vm or kvm_fleet for it first."
-        )
-    journal.check_not_migrating(vm, state.record)
+    journal.check_idle(state, journal.MOVE)
 
 
 def _disk_tasks(spec: DiskMoveSpec, state: VmState) -> Iterator[DiskTask]:

@@ -94,6 +94,8 @@ class Migrate(Change):
             "running": isinstance(self, MigrateStateless) or None,
         }
         write_record(host, vm, record, entries)
+        # libvirt removes the VM from this host even if this run is killed.
+        record_migrated(host, vm, self.spec.host)
         start = time.time()
         try:
             create_disks(host, there, self.disks.copies)
@@ -283,7 +285,6 @@ class CompleteMigration(Change):
             # The root disk that a rebuild has replaced was not copied.
             SetMetadata(vm, "previous", None, None).apply(there)
         clear_record(there, vm)
-        record_migrated(host, vm, self.spec.host)
 
 
 def try_start(domain: Any) -> bool:

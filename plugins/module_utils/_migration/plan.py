@@ -22,7 +22,7 @@ from .checks import Candidate, certificates, is_same_host, problems_of
 from .disks import DiskCopy, DiskPlan, DiskPlanner
 from .job import Controller, Report
 from .peer import peer
-from .recovery import completion, plan_recovery
+from .recovery import completion, plan_recovery, plan_stay
 from .spec import AUTO, NONE, TLS, TUNNEL, MigrationSpec
 from .state import VmOnHost, find_vm
 
@@ -53,8 +53,8 @@ class MigrationPlanner:
                 )
             plan.changes += completion(self._host, spec, here, arrived, self._report_for(spec), plan)
         elif is_same_host(self._host, there):
-            if journal.is_leaving(here.state.record, self._host.connection.getHostname()) and not here.has_job:
-                plan_recovery(self._host, spec, here, self._report_for(spec), plan)
+            if here.state.record.get("migration"):
+                plan_stay(self._host, spec, here, self._report_for(spec), plan)
         elif here.state.record.get("migration") and here.has_job:
             plan.changes.append(FollowMigration(spec, self, plan.warnings))
         elif here.state.record.get("migration") and plan_recovery(self._host, spec, here, self._report_for(spec), plan):
@@ -87,8 +87,7 @@ class MigrationPlanner:
             raise ValidationError(f"VM '{spec.name}' cannot be migrated to {spec.host}: it {problem}.")
         if not state.persistent:
             raise ValidationError(f"VM '{spec.name}' is transient, and would be lost when it stops; define it first.")
-        if journal.is_incomplete(state.record):
-            raise ValidationError(f"VM '{spec.name}' is incomplete; run kvm_vm or kvm_fleet for it first.")
+        journal.check_idle(state, journal.MIGRATE)
 
     def _migration(self, spec: MigrationSpec, here: VmOnHost, there: Hypervisor, plan: Plan) -> list[Change]:
         """Return the steps of a migration. Raise ValidationError with all reasons why it is impossible."""

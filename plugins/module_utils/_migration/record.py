@@ -18,6 +18,7 @@ from .._domain_xml.metadata import read_metadata
 from .._vm import journal
 from .._vm.changes import SetMetadata, set_journal
 from .._vm.journal import Entry
+from .._vm.migrated import forget_migrated
 from .._vm.snapshots import redefine
 from .._vm.state import config_of, require_domain
 
@@ -57,6 +58,7 @@ def clear_record(host: Hypervisor, vm: str) -> None:
         redefine(domain, parse_xml(snapshot["xml"]), snapshot["name"] == migration.get("snapshot"))
     if migration.get("autostart"):
         domain.setAutostart(1)
+    forget_migrated(host, vm)
     set_journal(host, vm, journal.entries_of(record, journal.SNAPSHOT) or None)
     for name in ("snapshots", "migration"):
         SetMetadata(vm, name, None, None).apply(host)

@@ -24,7 +24,7 @@ from .job import Report
 from .peer import peer
 from .post_copy import EndPostCopy, is_interrupted
 from .record import clear_record
-from .spec import MigrationSpec, host_of
+from .spec import MigrationSpec, destination_uri, host_of
 from .state import VmOnHost, find_vm
 
 # Time in seconds for libvirt on the destination to end a migration that the source no longer continues.
@@ -35,7 +35,7 @@ def completion(
     host: Hypervisor, spec: MigrationSpec, here: VmOnHost | None, arrived: VmOnHost, report: Report, plan: Plan
 ) -> list[Change]:
     """Return the remaining steps for a VM that is on the destination. After a complete migration, there are none."""
-    record = arrived.state.record
+    record = (here or arrived).state.record
     if not journal.is_leaving(record, host.connection.getHostname()):
         return []
     entries = journal.entries_of(record, journal.MIGRATE)
@@ -63,7 +63,7 @@ def plan_recovery(host: Hypervisor, spec: MigrationSpec, here: VmOnHost, report:
     there = peer(host, uri)
     if is_same_host(host, there):
         # The VM has arrived here. Only the source can remove what is left there.
-        journal.check_not_migrating(spec.name, here.state.record)
+        journal.check_idle(here.state)
     _check_phase(spec.name, uri, here, arrived)
     if arrived is not None and (arrived.is_active or not here.is_active or here.is_in_post_copy):
         if not is_same_host(there, peer(host, spec.uri)):
@@ -75,6 +75,28 @@ def plan_recovery(host: Hypervisor, spec: MigrationSpec, here: VmOnHost, report:
     volumes = journal.volumes_of(here.state.record, journal.MIGRATE)
     plan.changes.append(CleanUpDestination(spec.name, uri, tuple(volumes)))
     return False
+
+
+def plan_stay(host: Hypervisor, spec: MigrationSpec, here: VmOnHost, report: Report, plan: Plan) -> None:
+    """Add the steps that keep a VM with an interrupted migration on this host to `plan`.
+
+    On the source, they cancel the migration. On the destination, they are only needed if the source is lost.
+    """
+    record = here.state.record
+    if not journal.is_leaving(record, host.connection.getHostname()):
+        source = record["migration"]["source"]
+        try:
+            peer(host, destination_uri(source))
+        except KvmError:
+            plan.warnings.append(f"it may still be defined or have volumes on {source}, which is unreachable.")
+            plan.changes.append(ForgetMigration(spec.name))
+    elif here.has_job:
+        raise KvmError(
+            f"VM '{spec.name}' is still being migrated to {journal.destination_of(record)}; abort this with 'virsh "
+            "domjobabort', and run the task again."
+        )
+    else:
+        plan_recovery(host, spec, here, report, plan)
 
 
 def _find_settled(host: Hypervisor, uri: str, here: VmOnHost) -> VmOnHost | None:

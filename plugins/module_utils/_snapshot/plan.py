@@ -90,11 +90,7 @@ class SnapshotPlanner:
         vm, state = self._spec.vm, self._vm.state
         if not state.persistent:
             raise ValidationError(f"VM '{vm}' is transient, and libvirt keeps no snapshots of it; define it first.")
-        if journal.is_incomplete(state.record):
-            raise ValidationError(f"VM '{vm}' is incomplete; run kvm_vm or kvm_fleet for it first.")
-        journal.check_not_migrating(vm, state.record)
-        if journal.entries_of(state.record, journal.MOVE):
-            raise ValidationError(f"VM '{vm}' has an interrupted disk move; run kvm_migrate for it first.")
+        journal.check_idle(state, journal.SNAPSHOT)
 
     def _expired(self, new: int = 0) -> list[str]:
         retention = self._spec.retention

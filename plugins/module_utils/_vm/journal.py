@@ -7,9 +7,10 @@ An operation lists its volumes before it changes anything, and removes them from
 interrupted, the next run finds them and completes or undoes the operation, see recovery.py. The journal is part of the
 metadata of the VM, so it is available to all control nodes, and is deleted with the VM.
 
-To make a new operation safe against interruptions, add a constant, write the volumes with `with_volumes` and
-`SetMetadata`, and handle them in recovery.py. If only the module of the operation can complete it, recovery.py must
-refuse the changes that are unsafe until then.
+Until then, other operations refuse the VM (`check_idle`), because the entries would no longer mean the same afterwards.
+
+To make a new operation safe against interruptions, add a constant and an entry in `_ADVICE`, write the volumes with
+`with_volumes` and `SetMetadata`, call `check_idle` in its plan, and complete or undo its entries there.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .._core.errors import ValidationError
+from .state import VmState
 
 # The VM has no disks until all of its volumes are complete.
 CREATE = "create"
@@ -32,6 +34,16 @@ MOVE = "move"
 MIGRATE = "migrate"
 # Volumes that a snapshot or its deletion may leave. An image stays here as long as several others are based on it.
 SNAPSHOT = "snapshot"
+
+_RUN_VM = "run kvm_vm or kvm_fleet for it first"
+_ADVICE = {
+    CREATE: f"is incomplete, because its creation was interrupted; {_RUN_VM}",
+    DELETE: f"is incomplete, because its deletion was interrupted; {_RUN_VM}",
+    UPDATE: f"has an interrupted update; {_RUN_VM}",
+    MOVE: "has an interrupted disk move; run kvm_migrate with move_disks for it first",
+    MIGRATE: "has an interrupted migration; run kvm_migrate for it on {source} first, with destination {destination}",
+    SNAPSHOT: "has an interrupted change of its snapshots; run this task of kvm_snapshot again first",
+}
 
 Entry = Mapping[str, Any]
 
@@ -63,15 +75,29 @@ def is_leaving(record: Mapping[str, Any], hostname: str) -> bool:
 
 
 def destination_of(record: Mapping[str, Any]) -> str:
-    """Return the host that a VM is being migrated to."""
-    uri: str = record["migration"]["destination"]
+    """Return the host that a VM is being migrated to, or ""."""
+    uri: str = record.get("migration", {}).get("destination", "")
     return urlsplit(uri).hostname or uri
 
 
-def check_not_migrating(vm: str, record: Mapping[str, Any]) -> None:
-    """Raise ValidationError if a migration of a VM has begun, and is neither complete nor undone."""
-    if migration := record.get("migration"):
-        raise ValidationError(
-            f"VM '{vm}' has an interrupted migration; run kvm_migrate for it on {migration['source']} first, with "
-            f"destination {destination_of(record)}."
-        )
+def interrupted_operations(state: VmState) -> set[str]:
+    """Return the operations of a VM that have begun, and are neither complete nor undone."""
+    found = {entry["operation"] for entry in state.record.get("journal") or ()} - {SNAPSHOT}
+    if state.record.get("migration"):
+        found.add(MIGRATE)
+    # Backing images can stay in the journal after a complete operation, but not the images that the VM writes to.
+    trees = [tree for tree in (state.config, state.live) if tree is not None]
+    sources = (node for tree in trees for node in tree.iterfind("devices/disk/source"))
+    attached = {node.get("volume") or node.get("file", "").rpartition("/")[2] for node in sources}
+    if any(volume_ref.partition("/")[2] in attached for volume_ref in volumes_of(state.record, SNAPSHOT)):
+        found.add(SNAPSHOT)
+    return found
+
+
+def check_idle(state: VmState, *allowed: str) -> None:
+    """Raise ValidationError if a VM has an interrupted operation other than the allowed ones."""
+    operations = sorted(interrupted_operations(state).difference(allowed))
+    if operations:
+        source = state.record.get("migration", {}).get("source")
+        advice = _ADVICE[operations[0]].format(source=source, destination=destination_of(state.record))
+        raise ValidationError(f"VM '{state.name}' {advice}.")

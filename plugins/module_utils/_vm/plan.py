@@ -91,10 +91,10 @@ def vm_name_in_errors(name: str) -> Iterator[None]:
 def plan_vm(spec: VmSpec, state: VmState | None, context: PlanContext) -> Plan:
     """Return the plan for a VM. `state` is None if it does not exist. The host is accessed only through `context`."""
     plan = _plan_changes(spec, state, context)
-    if state is not None and state.record.get("migration"):
+    if state is not None and (state.record.get("journal") or state.record.get("migration")):
         from . import recovery
 
-        recovery.check_migration(state, context, plan)
+        recovery.check_other_operations(spec, state, context, plan)
     return plan
 
 

@@ -22,7 +22,7 @@ from . import journal
 from .changes import DeleteIncompleteVm, SetMetadata, Undefine
 from .disks import unreferenced_volumes
 from .plan_context import PlanContext
-from .power import PowerOff
+from .power import PowerOff, PowerTransition
 from .spec import VmSpec
 from .state import VmState
 
@@ -49,18 +49,22 @@ def plan_recovery(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan
     return state
 
 
-def check_migration(state: VmState, context: PlanContext, plan: Plan) -> None:
-    """Raise ValidationError if `plan` changes a VM that an interrupted migration may have taken to another host.
+def check_other_operations(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> None:
+    """Raise ValidationError if `plan` is unsafe until another module has completed an interrupted operation.
 
-    It would then run twice, or lose its volumes on shared storage. A VM that runs here has not left.
+    The power state can change, unless a migration may have taken the VM to another host, where it would run as well.
     """
-    is_unsafe = state.power != "running" and not all(type(change) is PowerOff for change in plan.changes)
-    if is_unsafe and journal.is_leaving(state.record, context.hostname()):
+    only_powers_off = all(type(change) is PowerOff for change in plan.changes)
+    if state.power != "running" and not only_powers_off and journal.is_leaving(state.record, context.hostname()):
         raise ValidationError(
             f"VM '{state.name}' may be on another host, because its migration was interrupted; run kvm_migrate for it "
             f"first, with destination {journal.destination_of(state.record)} to complete the migration, or with "
             "this host to cancel it."
         )
+    if not all(isinstance(change, PowerTransition) for change in plan.changes):
+        # A deletion includes the volumes of these operations.
+        deleted = (journal.MOVE, journal.SNAPSHOT) if spec.state == "absent" else ()
+        journal.check_idle(state, journal.CREATE, journal.UPDATE, journal.DELETE, *deleted)
 
 
 def _without(state: VmState, operation: str) -> VmState:

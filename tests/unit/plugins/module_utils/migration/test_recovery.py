@@ -112,3 +112,11 @@ def test_running_vm_does_not_need_the_former_destination(monkeypatch: pytest.Mon
     is_complete, plan = recover(monkeypatch, RUNNING, KvmError("h2 is unreachable."))
     assert not is_complete
     assert plan.warnings == ["an interrupted migration may have left volumes on h2, which is unreachable."]
+
+
+def test_active_migration_is_not_reported_as_canceled() -> None:
+    host: Any = SimpleNamespace(connection=SimpleNamespace(getHostname=lambda: "h1"))
+    here = vm(RUNNING)
+    here.domain.jobInfo = lambda: [2]
+    with pytest.raises(KvmError, match="is still being migrated to h2"):
+        recovery.plan_stay(host, MigrationSpec("a", "qemu+ssh://h1/system"), here, print, Plan("a"))
