@@ -81,6 +81,8 @@ class Model:
                 result = self.vm.modules(host, "kvm_snapshot", vm=self.vm.name, **options)
             injected.result()
         lab.disconnect(host)
+        if fault == POWER_FAILURE:
+            self.vm.modules.disconnect(host)
         self.log[-1] += f" ({fault} after {moment:.3f} s: {result.get('msg', 'it was complete')})"
         if not self.vm.domain.isActive() and options.get("state") != "reverted":
             self.check()
