@@ -54,7 +54,7 @@ def check_other_operations(spec: VmSpec, state: VmState, context: PlanContext, p
 
     The power state can change, unless a migration may have taken the VM to another host, where it would run as well.
     """
-    only_powers_off = all(type(change) is PowerOff for change in plan.changes)
+    only_powers_off = all(isinstance(change, PowerOff) for change in plan.changes)
     if state.power != "running" and not only_powers_off and journal.is_leaving(state.record, context.hostname()):
         raise ValidationError(
             f"VM '{state.name}' may be on another host, because its migration was interrupted; run kvm_migrate for it "
