@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import sys
 
@@ -34,3 +35,9 @@ def pytest_configure() -> None:
     unload_collections()
     _AnsibleCollectionFinder(paths=paths)._install()
     sys.path.insert(0, path)
+
+
+def pytest_collection_finish() -> None:
+    """Keep the garbage collector from checking 20,000 collected tests again and again."""
+    gc.collect()
+    gc.freeze()
