@@ -111,6 +111,7 @@ def test_vm_that_libvirt_has_migrated_is_not_created_again(lab: Lab, run_module:
 
 def test_migration_is_canceled(lab: Lab, run_module: Modules) -> None:
     run_module.kill_after_call("h1", "kvm_migrate", "virStoragePool.createXML", **MIGRATION)
+    assert assert_success(run_module("h1", "kvm_migrate", check=True, name=VM, destination="h1"))["changed"]
     assert files(lab, "h2")
     for changed in (True, False):
         assert assert_success(run_module("h1", "kvm_migrate", name=VM, destination="h1"))["changed"] == changed
@@ -131,3 +132,14 @@ def test_source_is_lost(lab: Lab, run_module: Modules) -> None:
     assert_success(run_module("h1", "kvm_migrate", **MIGRATION))
     assert locations(lab) == {"h2": False}
     assert files(lab, "h1") == []
+
+
+def test_destination_is_lost(lab: Lab, run_module: Modules) -> None:
+    """The steps of docs/migration.md. The record names a destination that does not exist."""
+    run_module.kill_after_call("h1", "kvm_migrate", "virStoragePool.createXML", **MIGRATION)
+    lab.libvirt("h1").defineXML(lab.domain_xml("h1", VM).replace("@h2/", "@lost.invalid/"))
+    assert "may run on the other host" in run_module("h1", "kvm_migrate", name=VM, destination="h1")["msg"]
+    lab.exec("h1", "virsh", "start", VM)
+    result = assert_success(run_module("h1", "kvm_migrate", name=VM, destination="h1"))
+    assert "on lost.invalid, which is unreachable" in result["warnings"][0]
+    assert_success(run_module("h1", "kvm_snapshot", vm=VM, name="first"))
