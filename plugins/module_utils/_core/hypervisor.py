@@ -236,3 +236,8 @@ def connect(uri: str, run: Run | None = None) -> Iterator[Hypervisor]:
         yield Hypervisor(connection, uri, run)
     finally:
         connection.close()
+
+
+def host_of(uri: str) -> str:
+    """Return the host of a libvirt URI."""
+    return urlsplit(uri).hostname or uri

@@ -12,7 +12,7 @@ from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.errors import KvmError, WaitTimeoutError
-from .._core.hypervisor import Hypervisor
+from .._core.hypervisor import Hypervisor, host_of
 from .._core.plan import Change, Plan
 from .._core.wait import wait_for
 from .._storage.gate import delete_volumes, undefine_domain
@@ -24,7 +24,7 @@ from .job import Report
 from .peer import peer
 from .post_copy import EndPostCopy, is_interrupted
 from .record import clear_record
-from .spec import MigrationSpec, destination_uri, host_of
+from .spec import MigrationSpec, destination_uri
 from .state import VmOnHost, find_vm
 
 # Time in seconds for libvirt on the destination to end a migration that the source no longer continues.

@@ -7,11 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from typing import Any
-from urllib.parse import urlsplit
 
 from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
-from .._core.hypervisor import Hypervisor
+from .._core.hypervisor import Hypervisor, host_of
 from .._core.units import parse_size
 from .._template_publish.from_peer import encrypted_uri
 from .._vm.spec import check_vm_name
@@ -45,11 +44,6 @@ class MigrationSpec:
     def host(self) -> str:
         """Return the name of the destination for messages."""
         return host_of(self.uri)
-
-
-def host_of(uri: str) -> str:
-    """Return the host of a libvirt URI."""
-    return urlsplit(uri).hostname or uri
 
 
 def migration_options() -> dict[str, Any]:

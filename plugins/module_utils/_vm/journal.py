@@ -17,9 +17,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from typing import Any
-from urllib.parse import urlsplit
 
 from .._core.errors import ValidationError
+from .._core.hypervisor import host_of
 from .state import VmState
 
 # The VM has no disks until all of its volumes are complete.
@@ -76,8 +76,7 @@ def is_leaving(record: Mapping[str, Any], hostname: str) -> bool:
 
 def destination_of(record: Mapping[str, Any]) -> str:
     """Return the host that a VM is being migrated to, or ""."""
-    uri: str = record.get("migration", {}).get("destination", "")
-    return urlsplit(uri).hostname or uri
+    return host_of(record.get("migration", {}).get("destination", ""))
 
 
 def interrupted_operations(state: VmState) -> set[str]:
