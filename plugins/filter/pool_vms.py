@@ -52,6 +52,11 @@ options:
     description: Number of VMs of each user. V(0) returns the VMs to the pool.
     type: int
     default: 1
+  defaults:
+    description:
+      - Value of O(kvmops.datacenter.kvm_fleet#module:defaults). VMs with a user get its C(apply), except for
+        V(restart).
+    type: dict
 seealso:
   - module: kvmops.datacenter.kvm_fleet
 """

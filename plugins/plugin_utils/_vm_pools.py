@@ -40,8 +40,9 @@ class VmPool:
     # Desired options of VMs that change their owner or power state.
     desired: dict[str, dict[str, Any]] = field(default_factory=dict)
 
-    def specs(self) -> Iterator[dict[str, Any]]:
-        """Yield the options of kvm_fleet for each VM."""
+    def specs(self, defaults: Vm) -> Iterator[dict[str, Any]]:
+        """Yield the options of kvm_fleet for each VM. The `defaults` of the fleet never restart the VM of a user."""
+        apply = "next_boot" if defaults.get("apply") == "next_boot" else "live"
         surplus = self._surplus()
         for name, vm in self.vms.items():
             current = {} if vm["state"] == "absent" else {"expected": {"owner": _owner(vm), "state": vm["state"]}}
@@ -51,7 +52,8 @@ class VmPool:
             # Nobody uses a free VM, so it can be restarted at any time.
             free = {} if self._user(vm) else {"owner": "", "apply": "restart", "force": True}
             changed = {"state": "present", **free, **self.desired.get(name, {})}
-            common = {"fleet": self.name, "stateless": not self.stateful, "rebuild": True}
+            has_data = self.stateful and bool(self._user(vm))
+            common = {"fleet": self.name, "stateless": not self.stateful, "rebuild": not has_data, "apply": apply}
             metadata = {**self.options.get("metadata", {}), POOL: self.name}
             yield {
                 **common,
@@ -120,11 +122,13 @@ def pool_vms(
     pool: str = "",
     users: Sequence[str] = (),
     number: int = 1,
+    defaults: Vm | None = None,
 ) -> list[dict[str, Any]]:
     """Return the VMs of all pools with the options of kvm_fleet.
 
     `vms` are the current VMs of all hosts, and `skipped` the names of those that this run cannot change. Each of the
-    `users` gets this `number` of VMs of `pool`. Raise ValidationError if that is impossible.
+    `users` gets this `number` of VMs of `pool`. Raise ValidationError if that is impossible. `defaults` are the default
+    options of the fleet.
     """
     check_entries("vm_pool", entries)
     pools = [_read_pool(entry, vms, skipped) for entry in entries]
@@ -135,7 +139,7 @@ def pool_vms(
         by_name[pool].assign(user, int(number))
     for entry in pools:
         entry.start_free()
-    return [spec for entry in pools for spec in entry.specs()]
+    return [spec for entry in pools for spec in entry.specs(defaults or {})]
 
 
 def _read_pool(entry: Vm, vms: Sequence[Vm], skipped: Sequence[str]) -> VmPool:

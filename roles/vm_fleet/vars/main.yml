@@ -28,7 +28,7 @@ __vm_fleet_vms: >-
   {%- if vm_fleet_vm_pools -%}{%- with -%}
     {{ vm_fleet_vm_pools | kvmops.datacenter.pool_vms(__vm_fleet_vms_by_host | flatten, **__vm_fleet_pool_options) + vm_fleet_vms }}
   {%- endwith -%}{%- else -%}{{ vm_fleet_vms }}{%- endif -%}
-__vm_fleet_pool_options: "{{ {'skipped': __vm_fleet_names_in_maintenance} | combine(vm_fleet_assign) }}"
+__vm_fleet_pool_options: "{{ {'skipped': __vm_fleet_names_in_maintenance, 'defaults': vm_fleet_defaults} | combine(vm_fleet_assign) }}"
 
 # VMs of each active host, and their names by host.
 __vm_fleet_vms_by_host: "{{ __vm_fleet_active_hosts | map('extract', hostvars, ['__vm_fleet_info', 'vms']) }}"
