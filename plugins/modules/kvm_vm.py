@@ -111,6 +111,8 @@ status:
     incomplete: {description: Whether the creation of the VM was interrupted., type: bool, returned: always}
     installing: {description: "Whether an installation by O(install) is in progress, or has ended but is not yet
       recorded as complete.", type: bool, returned: always}
+    copy_of: {description: UUID of the member of a fleet from which this VM was copied. See O(fleet)., type: str,
+      returned: if another program has copied the VM with its metadata}
     migrated_to: {description: Host that the VM was migrated to with M(kvmops.datacenter.kvm_migrate)., type: str,
       returned: if the VM is no longer on this host}
 plan:

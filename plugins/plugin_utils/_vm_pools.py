@@ -9,6 +9,7 @@ stateless VM returns to its pool when it stops.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import count, islice
@@ -115,6 +116,13 @@ def _owner(vm: Vm) -> str:
     return vm.get("owner") or ""
 
 
+def _is_member(vm: Vm, pool: VmPool) -> bool:
+    """Return whether a VM belongs to a pool. A copy has the same metadata, but another name, and it has no fleet."""
+    has_name = re.fullmatch(rf"{re.escape(str(pool.name))}-\d+", vm["name"])
+    has_fleet = vm.get("fleet", pool.name) or not pool.options.get("fleet", pool.name)
+    return bool(has_name and has_fleet) and (vm.get("metadata") or {}).get(POOL) == pool.name
+
+
 def pool_vms(
     entries: Sequence[Vm],
     vms: Sequence[Vm],
@@ -153,7 +161,7 @@ def _read_pool(entry: Vm, vms: Sequence[Vm], skipped: Sequence[str]) -> VmPool:
         {key: value for key, value in entry.items() if key not in (*VM_POOL_OPTIONS, "name")},
         skipped,
     )
-    pool.vms = {vm["name"]: vm for vm in vms if (vm.get("metadata") or {}).get(POOL) == pool.name}
+    pool.vms = {vm["name"]: vm for vm in vms if _is_member(vm, pool)}
     taken = {vm["name"] for vm in vms}
     names = (name for name in (f"{pool.name}-{number:02}" for number in count(1)) if name not in taken)
     new = islice(names, max(pool.size - len(pool.vms), 0))

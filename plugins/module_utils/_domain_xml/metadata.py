@@ -122,6 +122,8 @@ class VmMetadata(Element):
     template = Text(f"{_q('template')}/@name")
     template_version = Text(f"{_q('template')}/@version")
     fleet = Text(_q("fleet"))
+    # UUID of the VM that joined the fleet. Programs such as virt-clone copy the metadata to a VM with another UUID.
+    member = Text(f"{_q('member')}/@uuid")
     project = Text(_q("project"))
     owner = Text(_q("owner"))
     # See _vm/rebuild.py.

@@ -98,7 +98,8 @@ def plan_creation(requested: VmSpec, spec: VmSpec, context: PlanContext) -> list
     devices = _os_devices(None if cloned else requirements, devices)
     check_nics(spec.name, devices["nics"], domain_xml, context)
     devices["nics"] = resolve_nics(domain_xml, devices["nics"], context)
-    metadata = {**_template_metadata(requested, template), **spec.record}
+    member = {"member": domain_xml.findtext("uuid")} if spec.record.get("fleet") else {}
+    metadata = {**_template_metadata(requested, template), **spec.record, **member}
     edit_metadata(domain_xml, {**metadata, FIXED_ADDRESSES: fixed_record(domain_xml, devices["nics"])})
     os_properties = _os_sizes(requirements) if cloned else _os_machine(requirements)
     machine = {**_DEFAULTS, **os_properties, **DomainProperties.infer(spec.machine), **spec.machine}

@@ -92,7 +92,8 @@ def _facts(
         "autostart": state.autostart,
         **properties,
         "template": f"{template}:{version}" if template and version else template,
-        **{name: state.record.get(name) for name in ("fleet", "project", "owner")},
+        "fleet": state.fleet,
+        **{name: state.record.get(name) for name in ("project", "owner")},
         "tags": state.record.get("tags", []),
         "metadata": state.record.get("metadata", {}),
         **devices,
@@ -127,6 +128,7 @@ def runtime_status(state: VmState, found: addresses.Addresses) -> dict[str, Any]
         "consoles": [node.get("path") for node in _terminals(running)] if running is not None else [],
         "incomplete": bool(journal.volumes_of(state.record, journal.CREATE)),
         "installing": bool(state.record.get("installation")),
+        **({"copy_of": state.copy_of} if state.copy_of else {}),
     }
 
 

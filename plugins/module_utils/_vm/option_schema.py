@@ -129,6 +129,8 @@ _METADATA_OPTIONS: dict[str, Any] = {
     "fleet": option(
         "Name of the fleet of the VM. A fleet is a group of VMs that M(kvmops.datacenter.kvm_fleet) manages together. "
         "A purge of the fleet deletes members that are not listed.\n"
+        "A copy that another program, such as C(virt-clone), makes of a member has no fleet until this option is set "
+        "for it.\n"
         "An empty string removes the VM from its fleet."
     ),
     "autostart": option("Start the VM when the host boots.", "bool"),

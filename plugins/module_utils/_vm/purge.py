@@ -64,8 +64,7 @@ def _members(statuses: Mapping[str, DomainStatus], names: Iterable[str], fleet: 
 def _fleet_of(status: DomainStatus) -> str | None:
     """Return the fleet of a VM, or None if it has none or no longer exists."""
     state = lookup_or_none(lambda _name: read_domain(status), status.domain.name(), NO_DOMAIN)
-    fleet: str | None = state.record.get("fleet") if state else None
-    return fleet
+    return state.fleet if state else None
 
 
 def _check_share(fleet: str, unlisted: Sequence[str], kept: int, limit: int) -> None:

@@ -62,6 +62,17 @@ class VmState:
 
         return metadata.read_metadata(self.config)
 
+    @property
+    def copy_of(self) -> str | None:
+        """Return the UUID of the member of a fleet from which another program has copied this VM, or None."""
+        member: str | None = self.record.get("member")
+        return None if member == self.config.findtext("uuid") else member
+
+    @property
+    def fleet(self) -> str | None:
+        """Return the fleet of the VM, or None. The copy of a member is not a member."""
+        return None if self.copy_of else self.record.get("fleet")
+
 
 def read_domain(status: DomainStatus) -> VmState:
     """Return the current state of a domain. For a transient domain, `config` is the live XML."""

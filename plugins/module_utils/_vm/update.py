@@ -88,7 +88,19 @@ def plan_update(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) 
             "definition there."
         )
     plan.changes += changes
+    plan.changes += _record_member(spec, state, bool(plan.changes))
     return list(dict.fromkeys([*live.reasons, *reasons]))
+
+
+def _record_member(spec: VmSpec, state: VmState, has_changes: bool) -> list[Change]:
+    """Return the change that stores the UUID of a member of a fleet, which distinguishes it from its copies.
+
+    A VM without a stored UUID is a member already, so this alone is no reason to change it.
+    """
+    uuid = state.config.findtext("uuid")
+    if not spec.record.get("fleet") or state.record.get("member") == uuid or not (has_changes or state.copy_of):
+        return []
+    return [SetMetadata(spec.name, "member", None, uuid, f"record as a member of fleet {spec.record['fleet']}")]
 
 
 def check_uuid(spec: VmSpec, state: VmState) -> None:

@@ -148,4 +148,5 @@ __vm_fleet_surge_specs: >-
   {{ specs }}
 __vm_fleet_surge_names: >-
   {{ (__vm_fleet_info.vms + __vm_fleet_surge_result.vms | default([])) | selectattr('metadata.surge_of', 'defined')
-     | selectattr('metadata.surge_of', 'eq', __vm_fleet_surge_fleet) | map(attribute='name') | unique }}
+     | selectattr('metadata.surge_of', 'eq', __vm_fleet_surge_fleet) | selectattr('fleet', 'eq', __vm_fleet_surge_fleet)
+     | map(attribute='name') | select('search', '-surge$') | unique }}

@@ -74,6 +74,15 @@ class Vm:
         """Parsed XML of the running VM."""
         return etree.fromstring(self.domain.XMLDesc(0))
 
+    def clone(self, name: str) -> Vm:
+        """Define a copy as virt-clone does: with the same metadata, and another name and UUID. It has no disks."""
+        config = self.config
+        config.find("name").text = name
+        for node in config.xpath("uuid | devices/disk | devices/interface/mac"):
+            node.getparent().remove(node)
+        self.lab.libvirt(self.host).defineXML(etree.tostring(config, encoding="unicode"))
+        return Vm(self.lab, self.modules, self.host, name)
+
     def volumes(self) -> list[str]:
         """Return the volumes whose names begin with the name of the VM, as pool/name."""
         return [

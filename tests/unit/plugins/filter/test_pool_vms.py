@@ -104,6 +104,7 @@ def test_options_of_the_vms() -> None:
         "metadata": {"vm_pool": "desk"},
         "stateless": True,
         "rebuild": True,
+        "apply": "live",
         "state": "present",
         "template": "desktop",
         "memory": "1GiB",
@@ -115,6 +116,32 @@ def test_other_vms_with_similar_names_are_not_changed() -> None:
     """They would be deleted with their disks, because the pool is smaller."""
     fleet = [{"name": f"desk-{number:02}", "fleet": "desk", "state": "stopped", "metadata": {}} for number in range(9)]
     assert [vm["name"] for vm in pool_vms_filter([{**DESK, "size": 1}], fleet)] == ["desk-09"]
+
+
+@pytest.mark.parametrize(
+    ("options", "vm", "defaults", "result"),
+    [
+        ({"stateful": True}, "stopped alice", {"rebuild": True}, (False, "live")),
+        ({"stateful": True}, "stopped", {}, (True, "restart")),
+        ({}, "running alice", {"apply": "restart"}, (True, "live")),
+        ({}, "running alice", {"apply": "next_boot"}, (True, "next_boot")),
+        # only the pool itself can ask for it
+        ({"stateful": True, "rebuild": True, "apply": "restart"}, "running alice", {}, (True, "restart")),
+    ],
+)
+def test_vm_of_a_user_keeps_its_data_and_its_session(
+    options: dict[str, Any], vm: str, defaults: dict[str, Any], result: tuple[bool, str]
+) -> None:
+    (spec,) = pool_vms_filter([{**DESK, "size": 1, **options}], current(vm), defaults=defaults)
+    assert (spec["rebuild"], spec["apply"]) == result
+
+
+@pytest.mark.parametrize(
+    "copy", [{"name": "desk-01-clone"}, {"name": "desk-01-surge"}, {"name": "desk-02", "fleet": None}]
+)
+def test_copies_are_not_members(copy: dict[str, Any]) -> None:
+    (member,) = current("stopped")
+    assert desired({**DESK, "size": 1}, [member, {**member, **copy}]) == ["present"]
 
 
 def test_simultaneous_runs_are_detected() -> None:
