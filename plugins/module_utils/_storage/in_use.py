@@ -146,6 +146,9 @@ class ImageUse:
         volumes = {self.name_of(path) for pool in self._pools.values() for path in pool.images.values()}
         for pool in self._pools.values():
             for volume, path in pool.images.items():
+                # libvirt deletes the overlay of a transient disk when its VM stops. Until then, the VM is the user.
+                if ".TRANSIENT-" in volume and volume.partition(".TRANSIENT-")[0] in pool.images:
+                    continue
                 # The backing chain of another volume is added for that volume.
                 image = Link(path, self._formats.get(self.name_of(path)) or recorded_format(path) or "")
                 missing = self._add_backing_chain(f"{pool.name}/{volume}", image, volumes)

@@ -27,3 +27,11 @@ def test_stateless_vm(vm: Vm) -> None:
     vm.ensure(state="stopped", force=True, timeout=1)
     assert vm.volumes() == volumes
     assert plan(vm.ensure_idempotent(stateless=False)) == ["set stateless True -> False"]
+
+
+def test_running_vm_is_deleted_with_its_disks(vm: Vm) -> None:
+    options = {"state": "running", "stateless": True, "memory": "16MiB", "nics": [], "disks": [{"size": "1MiB"}]}
+    vm.ensure(**options)
+    vm.ensure_idempotent(state="absent", remove_disks=True)
+    assert [volume for volume in vm.volumes() if ".TRANSIENT" not in volume] == []
+    vm.ensure(**options)

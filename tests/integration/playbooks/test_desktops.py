@@ -21,6 +21,7 @@ from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
+from tests.integration.support.vms import Vm
 
 _PAGE = (ROOT / "docs" / "desktops.md").read_text()
 CREATE, ASSIGN, TAKE_BACK = (
@@ -112,3 +113,50 @@ def test_vms_are_assigned_and_return(lab: Lab, run_module: Modules) -> None:
     pool = vms(run_module, lab)
     assert [vm["owner"] or "" for vm in pool.values()] == [""] * 3
     assert pool[owned["bob"]["name"]]["state"] == "stopped"
+
+
+def publish(run_module: Modules, version: str) -> None:
+    assert_success(run_module("h1", "kvm_template", name=PREFIX, version=version, path=IMAGE, pool=STORAGE))
+
+
+def test_stateful_vm_keeps_the_disk_of_its_user(lab: Lab, run_module: Modules) -> None:
+    pool = {"size": 2, "prestarted": 0, "stateful": True}
+    changes([*ASSIGN, "-e", "kvm_assign_users=alice"], **pool)
+    before = vms(run_module, lab)["desk-01"]
+    lab.domain(before["host"], "desk-01").destroy()
+    publish(run_module, "2")
+    changes(CREATE, **pool)
+    after = vms(run_module, lab)
+    assert after["desk-01"]["disks"] == before["disks"]
+    assert after["desk-02"]["template"] == "desk:2"
+
+
+def test_copies_of_a_vm_are_not_members(lab: Lab, run_module: Modules) -> None:
+    """The second copy has the metadata of a temporary VM of a replacement."""
+    changes(CREATE, size=1, prestarted=0)
+    member = Vm(lab, run_module, vms(run_module, lab)["desk-01"]["host"], "desk-01")
+    surge = Vm(lab, run_module, member.host, "desk-web-surge")
+    surge.ensure(fleet="vms-surge", metadata={"surge_of": "vms-surge"}, memory="16MiB", nics=[], disks=[])
+    copies = {member.clone("desk-02").name, surge.clone("desk-copy-surge").name}
+    changes(CREATE, size=1, prestarted=0)
+    assert {name for name in lab.names(member.host)["domains"] if name.startswith(PREFIX)} == {member.name, *copies}
+
+
+def test_batches_do_not_restart_the_vm_of_a_user(lab: Lab, run_module: Modules) -> None:
+    pool = {"size": 1, "prestarted": 0, "force": True}
+    changes([*ASSIGN, "-e", "kvm_assign_users=alice"], **pool)
+    host = vms(run_module, lab)["desk-01"]["host"]
+    process = lab.domain(host, "desk-01").ID()
+    publish(run_module, "2")
+    variables = {"kvm_vms": [], "kvm_vm_defaults": {}, "kvm_vm_pools": [{**POOLS[0], **OPTIONS, **pool}]}
+    result = play("provision", variables, "-e", "kvm_batch_size=1")
+    assert result.code == 0, result.output
+    assert lab.domain(host, "desk-01").ID() == process
+
+
+def test_pool_with_running_vms_shrinks_and_grows(lab: Lab, run_module: Modules) -> None:
+    changes(CREATE, size=2)
+    changes(CREATE, size=0)
+    assert "desk-0" not in lab.exec("h1", "ls", f"/srv/shared/{STORAGE}")
+    changes(CREATE, size=2)
+    assert [vm["state"] for vm in vms(run_module, lab).values()] == ["running"] * 2
