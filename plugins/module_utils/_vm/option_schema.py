@@ -36,6 +36,7 @@ _LIFECYCLE_OPTIONS: dict[str, Any] = {
         "stopped.\n"
         "V(restarted) - Shut down and start the VM, which applies the changes that require a restart. The VM restarts "
         "on every run.\n"
+        "A transient VM is made persistent before it is stopped, saved, or restarted, because it would be lost.\n"
         "V(absent) - Power off and undefine the VM, with its firmware variables, TPM state, saved memory, and snapshot "
         "metadata. The disks are kept unless O(remove_disks=true).",
         choices=list(STATES),

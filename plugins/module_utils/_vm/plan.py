@@ -135,6 +135,8 @@ def _plan_changes(spec: VmSpec, state: VmState | None, context: PlanContext) -> 
         desired = state.power if spec.state == "present" else spec.state
         plan.changes += power.plan_restart(spec.name, desired, spec.timeout, spec.force)
         plan.restart_required = []
+    if state is not None and not state.persistent:
+        _keep_transient(spec, state, plan)
     _check_memory(effective, plan.changes, context)
     if state is None or _starts_vm(plan.changes):
         context.check_maintenance(spec.name)
@@ -166,6 +168,19 @@ def _stop_first(spec: VmSpec, state: VmState, plan: Plan) -> VmState:
 
     plan.changes += power.plan_power(spec.name, state.power, "stopped", spec.timeout, spec.force)
     return replace(state, live=None, power="stopped")
+
+
+def _keep_transient(spec: VmSpec, state: VmState, plan: Plan) -> None:
+    """Plan to define a transient VM before it stops. Raise ValidationError if it stays transient with autostart."""
+    from . import power
+
+    if any(isinstance(change, (power.Shutdown, power.PowerOff, power.Save)) for change in plan.changes):
+        plan.changes.insert(0, power.DefineTransient(spec.name))
+        plan.warnings.append("it is transient, and becomes persistent; to remove it, set 'state: absent'.")
+    elif spec.autostart:
+        raise ValidationError(
+            f"VM '{spec.name}' is transient, and cannot start with its host; remove autostart, or define it with virsh."
+        )
 
 
 def _check_memory(spec: VmSpec, changes: Sequence[Change], context: PlanContext) -> None:

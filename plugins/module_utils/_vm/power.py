@@ -179,6 +179,25 @@ class Save(PowerTransition):
         require_domain(host, self.vm).managedSave(0)
 
 
+@dataclass(frozen=True)
+class DefineTransient(Change):
+    """Make a transient VM persistent, with its current definition."""
+
+    vm: str
+
+    summary = "define VM (it is transient, and would be lost when it stops)"
+    difference = ("persistent", False, True)
+
+    def apply(self, host: Hypervisor) -> None:
+        config = config_of(require_domain(host, self.vm))
+        # A transient disk runs on an overlay, which libvirt deletes when the VM stops.
+        for disk in config.xpath("devices/disk[transient][contains(source/@file, '.TRANSIENT')][backingStore/source]"):
+            disk.find("driver").set("type", disk.find("backingStore/format").get("type"))
+            disk.replace(disk.find("source"), disk.find("backingStore/source"))
+            disk.remove(disk.find("backingStore"))
+        host.connection.defineXML(to_xml(config))
+
+
 def power_off(domain: Any) -> None:
     """Destroy a domain, unless it is already off or, if it was transient, no longer exists."""
     try:

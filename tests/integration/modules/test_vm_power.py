@@ -147,3 +147,36 @@ def test_changes_applied_only_live_or_only_to_configuration(vm: Vm) -> None:
     nics = [{"network": "default", "mac": "52:54:00:aa:00:31"}]
     assert [line.split(" (")[0] for line in plan(vm.ensure_idempotent(nics=nics))] == ["attach NIC default"]
     assert len(vm.live.findall("devices/interface")) == len(vm.config.findall("devices/interface")) == 1
+
+
+@pytest.mark.parametrize(
+    ("state", "stateless", "result"),
+    [
+        ("stopped", False, "stopped"),
+        ("saved", False, "saved"),
+        ("restarted", False, "running"),
+        ("restarted", True, "running"),
+    ],
+)
+def test_transient_vm_is_defined_before_it_stops(vm: Vm, state: str, stateless: bool, result: str) -> None:
+    disks = [{"size": "1MiB", "format": "raw"}]
+    before = vm.ensure(state="running", memory="16MiB", nics=[], disks=disks, stateless=stateless)["vm"]
+    vm.domain.undefine()
+    options = {"state": state, "force": True, "timeout": 1}
+    predicted = vm.ensure(check=True, **options)
+    assert not vm.domain.isPersistent()
+    changed = vm.ensure(**options)
+    assert changed["vm"]["state"] == result
+    assert plan(changed) == plan(predicted)
+    assert plan(changed)[0] == "define VM (it is transient, and would be lost when it stops)"
+    after = vm.ensure(state="running")["vm"]
+    assert (after["uuid"], after["disks"]) == (before["uuid"], before["disks"])
+
+
+@pytest.mark.parametrize("options", [{"autostart": True}, {"memory": "32MiB", "apply": "restart", "force": True}])
+def test_transient_vm_is_not_changed(vm: Vm, options: dict[str, object]) -> None:
+    vm.ensure(state="running", memory="16MiB", nics=[], disks=[])
+    vm.domain.undefine()
+    for check in (True, False):
+        assert "is transient" in vm.expect_error(check=check, **options)
+    assert vm.domain.isActive()

@@ -143,3 +143,12 @@ def test_transition_that_another_process_has_made(change: type[PowerTransition])
                 change("raced").apply(host)
     finally:
         defined.undefine()
+
+
+@pytest.mark.parametrize(
+    ("desired", "is_defined"),
+    [("stopped", True), ("saved", True), ("restarted", True), ("paused", False), ("running", False)],
+)
+def test_transient_vm_is_defined_only_if_it_stops(desired: str, is_defined: bool) -> None:
+    lines = summaries(make_plan(state(power="running", persistent=False), state=desired))
+    assert "".join(lines).startswith("define VM") == is_defined
