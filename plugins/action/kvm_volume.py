@@ -38,12 +38,16 @@ class ActionModule(TransferAction):
     ) -> dict[str, Any]:
         """Run the module, which copies volumes to files if they differ from the local files, and fetch these files."""
         downloads = {}
+        writers: dict[str, str] = {}
         for index, options in enumerate(objects):
             if options.get("dest") and options.get("state") != "absent":
                 with self._named_errors(options):
                     self._check_not_async("dest", "remove async")
-                    path = self._loader.path_dwim(str(options["dest"]))
+                    dest = str(options["dest"])
+                    # path_dwim removes the slash that marks a directory.
+                    path = self._loader.path_dwim(dest) + ("/" if dest.endswith(("/", "/.")) else "")
                     download = AtomicDownload.to(path, str(options.get("name")))
+                    download.reserve(writers, self._label(options))
                     local = {**download.existing_file(), "path": self._transit_path(index)}
                 options.update(dest=download.path, _local=local)
                 downloads[local["path"]] = options, download

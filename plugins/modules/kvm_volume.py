@@ -185,8 +185,9 @@ options:
     type: str
   dest:
     description:
-      - File on the control node to which the volume is downloaded, without conversion. If it is a directory, the file
-        gets the name of the volume.
+      - File on the control node to which the volume is downloaded, without conversion. If it is a directory, or ends
+        with a slash, the file gets the name of the volume. The directory must exist.
+      - Two entries of O(volumes) cannot have the same file.
       - The volume and the file are compared by size and SHA-256. The volume is only downloaded if they differ. Each run
         reads the file, and also the volume if the sizes are equal.
       - The host first copies the volume to its temporary directory (C(ansible_remote_tmp)), which needs space for the

@@ -35,6 +35,13 @@ class AtomicDownload:
             )
         return cls(path)
 
+    def reserve(self, writers: dict[str, str], label: str) -> None:
+        """Add the files of this download to `writers`; raise ValidationError if another download writes one of them."""
+        for path in (self.path, self.partial_path):
+            file = os.path.join(os.path.realpath(os.path.dirname(path)), os.path.basename(path))
+            if writers.setdefault(file, label) != label:
+                raise ValidationError(f"dest {path} is also written for {writers[file]}; set another dest.")
+
     def existing_file(self) -> dict[str, Any]:
         """Return size in bytes and SHA-256 of the existing file, or an empty dictionary if there is none."""
         if not os.path.lexists(self.path):

@@ -413,3 +413,12 @@ def test_truncated_qcow2_image_is_rejected(
     ):
         assert f"The image {truncated} is truncated" in failure["msg"]
     assert "cut" not in lab.exec(HOST, "ls", PATH)
+
+
+def test_downloads_do_not_overwrite_each_other(run_volume: RunVolume, run_module: Modules, tmp_path: Path) -> None:
+    for name in "ab":
+        run_volume(name, capacity="1MiB")
+    assert f"directory {tmp_path}/none does not exist" in run_volume("a", dest=f"{tmp_path}/none/").get("msg", "")
+    volumes = [{"name": name, "pool": POOL, "dest": f"{tmp_path}/file"} for name in "ab"]
+    assert "is also written for" in run_module(HOST, "kvm_volume", volumes=volumes).get("msg", "")
+    assert list(tmp_path.iterdir()) == []

@@ -14,6 +14,7 @@ from typing import Any
 
 import pytest
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
+from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.action import ActionBase
 from ansible_collections.kvmops.datacenter.plugins.action import kvm_volume
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._transfer import transit_name
@@ -33,7 +34,7 @@ class Action(kvm_volume.ActionModule):
         self._task: Any = SimpleNamespace(args={"name": "v", "pool": "p", "dest": dest}, check_mode=False, async_val=0)
         shell = SimpleNamespace(tmpdir="/remote/tmp", join_path=lambda *parts: "/".join(parts))
         self._connection: Any = SimpleNamespace(_shell=shell, fetch_file=self._fetch_file)
-        self._loader: Any = SimpleNamespace(path_dwim=str)
+        self._loader: Any = DataLoader()
         self.module_result, self.content, self.disconnects = module_result, content, disconnects
         self.module_args: dict[str, Any] = {}
 
@@ -228,3 +229,13 @@ def test_volumes_of_a_list_are_downloaded(tmp_path: Path, is_complete: bool) -> 
     assert sorted(path.name for path in tmp_path.iterdir()) == (["b", "c"] if is_complete else ["c"])
     assert (result["changed"], result["volumes"], result.get("failed", False)) == (True, [], not is_complete)
     assert result.get("msg", "").startswith("" if is_complete else f"Volume 'p/b': dest {tmp_path}/b is unchanged")
+
+
+@pytest.mark.parametrize("second", ["a", "link/a", "a.part"])
+def test_two_downloads_to_one_file_are_rejected(tmp_path: Path, second: str) -> None:
+    (tmp_path / "link").symlink_to(tmp_path)
+    action = Action("", STAGED)
+    first = {"name": "a", "pool": "p", "dest": str(tmp_path)}
+    action._task.args = {"volumes": [first, {"name": "b", "pool": "p", "dest": f"{tmp_path}/{second}"}]}
+    assert "is also written for Volume 'p/a'" in action.run().get("msg", "")
+    assert action.module_args == {}
