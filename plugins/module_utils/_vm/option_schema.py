@@ -97,7 +97,7 @@ _LIFECYCLE_OPTIONS: dict[str, Any] = {
     ),
     "uuid": option(
         "UUID of a new VM. If not set, a UUID is generated. The UUID of an existing VM cannot be changed; the module "
-        "fails if it differs."
+        "fails if it differs, or if another VM of the host has it."
     ),
     "domain_type": {
         "description": [

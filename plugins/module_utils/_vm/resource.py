@@ -16,7 +16,7 @@ from .._core.other_hosts import deletion_options
 from .._core.plan import Outcome, Plan, Resource, converge, read_specs
 from .._core.wait import wait_for
 from .._domain_xml.argument_spec import member_arguments
-from .._libvirt.domain_status import reason_not_running
+from .._libvirt.domain_status import all_statuses, reason_not_running
 from .facts import read_current_facts
 from .ha import with_ha
 from .plan import plan_for
@@ -107,8 +107,21 @@ def converge_vms(
     host.mac_owners = {**{nic["mac"]: vm for nic, vm in nics if "mac" in nic}, **host.mac_owners}
     names = [] if dry_run else [spec.name for spec in specs]
     with lock_objects(host.uri, names, max((spec.timeout for spec in specs), default=0)):
+        _check_uuids(host, specs)
         resource = with_ha(host, vm_resource(brief), skip_moved)
         return converge(host, resource, specs, dry_run, parallel, tuple(turn) if turn else None)
+
+
+def _check_uuids(host: Hypervisor, specs: Sequence[VmSpec]) -> None:
+    """Raise ValidationError if a VM would get the UUID of another one, unless this task deletes that VM first."""
+    names = {spec.uuid: spec.name for spec in specs if spec.uuid and spec.state != "absent"}
+    if not names:
+        return
+    deleted = {spec.name for spec in specs if spec.state == "absent"}
+    for owner, status in host.cached("domain statuses", lambda: all_statuses(host.connection)).items():
+        uuid = status.domain.UUIDString()
+        if names.get(uuid, owner) != owner and owner not in deleted:
+            raise ValidationError(f"VM '{names[uuid]}': UUID {uuid} belongs to VM '{owner}'; change or remove uuid.")
 
 
 def turns_of(specs: Sequence[VmSpec], outcomes: Sequence[Outcome]) -> list[tuple[int, int]]:

@@ -264,8 +264,9 @@ def check_strings(value: Any, option: str = "") -> None:
 
 
 def check_list(specs: Sequence[VmSpec]) -> None:
-    """Raise ValidationError if VM names or MAC addresses in a list are not unique."""
+    """Raise ValidationError if VM names, UUIDs, or MAC addresses in a list are not unique."""
     check_unique("VM name", [spec.name for spec in specs])
+    check_unique("UUID", [spec.uuid for spec in specs if spec.uuid and spec.state != "absent"])
     check_unique(
         "MAC address",
         [nic.fields["mac"] for spec in specs for nic in spec.devices.get("nics", ()) if "mac" in nic.fields],

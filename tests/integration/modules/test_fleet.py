@@ -14,7 +14,7 @@ from lxml import etree
 from tests.integration.support.fixtures import TEMPLATE, assert_success
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
-from tests.integration.support.vms import plan
+from tests.integration.support.vms import Vm, plan
 
 NAMESPACE = "urn:kvmops:datacenter:1"
 BARE: dict[str, Any] = {"memory": "32MiB", "nics": []}
@@ -108,6 +108,42 @@ def test_purge_deletes_only_unlisted_vms_of_the_fleet(fleet: Fleet) -> None:
     assert {line["name"].removeprefix(fleet.prefix) for line in result["plan"]} == {"b", "c"}
     assert fleet.remaining_objects() == {"domains": ["a", "stranger"], "volumes": ["a-root.qcow2"]}
     assert plan(fleet.run("a", **purge_options)) == []
+
+
+def test_copy_of_a_member_is_not_purged_until_it_was_listed(fleet: Fleet, vm: Vm) -> None:
+    assert_success(fleet.run("a", defaults=BARE))
+    copy = vm.clone(f"{fleet.prefix}copy")
+    assert plan(fleet.run("a", purge=True)) == []
+    result = copy.ensure(title="mine")
+    assert (result["vm"]["fleet"], result["status"]["copy_of"]) == (None, vm.domain.UUIDString())
+    assert assert_success(fleet.run("a", "copy"))["changed"]
+    assert_success(fleet.run("a", purge=True))
+    assert fleet.remaining_objects()["domains"] == ["a"]
+
+
+def test_member_without_uuid_in_its_metadata_gets_it_with_the_next_change(fleet: Fleet, vm: Vm) -> None:
+    metadata = f"<k:vm xmlns:k='{NAMESPACE}'><k:fleet>{fleet.prefix}fleet</k:fleet></k:vm>"
+    for name in "ab":
+        fleet.define(name, f"<metadata>{metadata}</metadata>")
+    assert plan(fleet.run("a", "b")) == []
+    assert_success(fleet.run({"name": "a", "title": "new"}, "b"))
+    vm.clone(f"{fleet.prefix}copy")
+    assert_success(fleet.run("a", purge=True))
+    assert sorted(fleet.remaining_objects()["domains"]) == ["a", "copy"]
+
+
+@pytest.mark.parametrize("check", [True, False])
+def test_uuid_of_another_vm_is_rejected(fleet: Fleet, vm: Vm, check: bool) -> None:
+    uuid = "5c0e5b1e-7a0b-4d0e-9d55-0123456789ab"
+    first, second = ({"name": name, "uuid": uuid} for name in "ab")
+    assert f"UUID '{uuid}'" in fleet.run(first, second, defaults=BARE, check=check).get("msg", "")
+    assert fleet.remaining_objects()["domains"] == []
+    assert_success(fleet.run(first, defaults=BARE))
+    failure = fleet.run("c", second, defaults=BARE, check=check)
+    assert f"belongs to VM '{vm.name}'" in failure.get("msg", "")
+    assert fleet.remaining_objects()["domains"] == ["a"]
+    # The UUID is free when its VM is deleted in the same task.
+    assert_success(fleet.run(second, {**first, "state": "absent"}, defaults=BARE, check=check))
 
 
 def test_purge_all_requires_confirmation(fleet: Fleet) -> None:
