@@ -8,6 +8,7 @@ Only new disks of a VM are checked. Conflicts of existing disks may be intention
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterable
 from typing import Any, NamedTuple
 
@@ -32,8 +33,8 @@ def check_image_conflicts(vm: str, before: Any, after: Any, new: Collection[str]
     of volumes that are created for this VM. The images are then claimed for the VM, so that conflicts with other VMs of
     this run are detected.
     """
-    existing = {_disk_key(disk) for disk in _disks(before)} if before is not None else set()
-    added = [disk for disk in _disks(after) if _disk_key(disk) not in existing and _path(disk) not in new]
+    keys = Counter(map(_disk_key, _disks(after))) - Counter(map(_disk_key, [] if before is None else _disks(before)))
+    added = [disk for disk in _disks(after) if _disk_key(disk) in keys and _path(disk) not in new]
     if not added:
         return
     uses = [_use(disk, context) for disk in _disks(after)]

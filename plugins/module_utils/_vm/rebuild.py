@@ -99,7 +99,7 @@ def plan_rebuild(
         stop = power.plan_power(spec.name, state.power, "stopped", spec.timeout, spec.force)
         spec = replace(spec, state=state.power) if spec.state == "present" else spec
         state = replace(state, live=None, power="stopped")
-    return spec, _replace_root_disk(spec, state, template, stop, context, plan)
+    return _replace_root_disk(spec, state, template, stop, context, plan)
 
 
 def _label(record: dict[str, Any]) -> str:
@@ -118,8 +118,8 @@ def _template(spec: VmSpec, state: VmState, context: PlanContext) -> Template | 
 
 def _replace_root_disk(
     spec: VmSpec, state: VmState, template: Template, stop: Sequence[Change], context: PlanContext, plan: Plan
-) -> VmState:
-    """Plan the new root disk, and return the state of the VM after that. `stop` are the changes that stop the VM.
+) -> tuple[VmSpec, VmState]:
+    """Plan the new root disk, and return the remaining specification and the state after that. `stop` stops the VM.
 
     The VM is stopped as late as possible, because the creation of a full clone takes a while.
     """
@@ -152,8 +152,16 @@ def _replace_root_disk(
     edit_metadata(config, {"journal": journal.with_volumes(state.record, journal.UPDATE, ())})
     rebuilt = replace(state, config=config)
     if not spec.keep_previous:
-        plan.changes += _delete_previous(spec, rebuilt, context, plan)
-    return rebuilt
+        plan.changes += _delete_previous(spec, rebuilt, context, plan, is_replaced=False)
+    return _after_clone(spec, disk) if disk.change else spec, rebuilt
+
+
+def _after_clone(spec: VmSpec, clone: ProvisionedDisk) -> VmSpec:
+    """Return the specification without the options that the clone fulfills, because the plan cannot read it yet."""
+    devices = dict(spec.devices)
+    if "disks" in devices:
+        devices["disks"] = [replace(disk, extra={}) if disk.name == ROOT else disk for disk in devices["disks"]]
+    return replace(spec, devices=devices, pool=spec.pool or clone.volume_ref.partition("/")[0])
 
 
 def _root_volume(state: VmState, context: PlanContext) -> VolumeState:
@@ -177,36 +185,55 @@ def _root_volume(state: VmState, context: PlanContext) -> VolumeState:
 def _new_disk(
     spec: VmSpec, state: VmState, current: VolumeState, template: Template, context: PlanContext
 ) -> ProvisionedDisk:
-    """Return the previous disk if it belongs to the template, or else a new clone that is not smaller than now."""
+    """Return the previous disk if it belongs to the template, or else a new clone, by default not smaller than now."""
     previous = state.record.get("previous") or {}
     if previous.get("template") == template.label and listed_volume(previous["volume"], context):
         pool, _slash, name = previous["volume"].partition("/")
         return provision(spec, DeviceSpec(ROOT, {}, {"pool": pool, "volume": name}), None, pool, context)
     requested = next((disk for disk in spec.devices.get("disks", ()) if disk.name == ROOT), DeviceSpec(ROOT))
     context.check_template(template, ("disks",))
-    size = max(requested.extra.get("size", 0), current.capacity, template.capacity)
+    size = requested.extra.get("size") or max(current.capacity, template.capacity)
     encryption = Disk.read(boot_disk(Disk.nodes(state.config))).get("encryption")
     fields = {"encryption": encryption, **requested.fields} if encryption else requested.fields
     disk = replace(requested, fields=fields, extra={**requested.extra, "size": size})
     return provision_clone(spec, disk, template, requested.extra.get("pool") or current.pool, context)
 
 
-def _previous_volumes(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> list[str]:
-    """Return the previous root disk as "pool/name" if it exists and nothing else uses it."""
+def _previous_volumes(
+    spec: VmSpec, state: VmState, context: PlanContext, plan: Plan, is_replaced: bool = True
+) -> list[str]:
+    """Return the previous root disk as "pool/name" if it exists, and nothing uses it, not even as a disk of this VM.
+
+    `is_replaced` is false if it is still the root disk, because this plan replaces it.
+    """
     volume_ref = (state.record.get("previous") or {}).get("volume", "")
     volume = listed_volume(volume_ref, context) if volume_ref else None
-    reason = context.use_of(volume.path, spec.name).reason if volume else ""
+    if volume is None:
+        return []
+    reason = context.use_of(volume.path, spec.name, detached=is_replaced).reason
+    if any(_selects(disk, volume, context) for disk in spec.devices.get("disks", ())):
+        reason = f"it is used by {spec.name}"
     if reason:
         plan.warnings.append(f"kept {volume_ref}, an earlier root disk: {reason.rstrip('.')}.")
-    return [volume_ref] if volume and not reason else []
+    return [] if reason else [volume_ref]
 
 
-def _delete_previous(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> list[Change]:
+def _selects(disk: DeviceSpec, volume: VolumeState, context: PlanContext) -> bool:
+    """Return whether the options of a disk select a volume."""
+    path = disk.extra.get("path")
+    found = context.volume_at(path) if path else None
+    selected = (found.pool, found.name) if found else (disk.extra.get("pool"), disk.extra.get("volume"))
+    return selected == (volume.pool, volume.name)
+
+
+def _delete_previous(
+    spec: VmSpec, state: VmState, context: PlanContext, plan: Plan, is_replaced: bool = True
+) -> list[Change]:
     """Return the changes that delete the previous root disk and forget it."""
     previous = state.record.get("previous")
     if not previous:
         return []
-    volumes = _previous_volumes(spec, state, context, plan)
+    volumes = _previous_volumes(spec, state, context, plan, is_replaced)
     note = f"forget the root disk of template {previous['template']}"
     return [
         *(DeleteVolume.at(volume_ref, spec.name) for volume_ref in volumes),

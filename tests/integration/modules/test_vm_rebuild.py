@@ -92,6 +92,35 @@ def test_stopped_vm_keeps_only_one_previous_disk(vm: Vm, template: RunModule) ->
     assert vm.volumes() == []
 
 
+@pytest.mark.parametrize("root", [{"size": "32MiB"}, {"pool": POOL}, {"size": "32MiB", "pool": "default"}])
+def test_root_disk_with_size_or_pool_is_rebuilt(vm: Vm, root: dict[str, str]) -> None:
+    """The disk that is added in the same task is created next to the root disk."""
+    vm.ensure(template="web:1", **OPTIONS)
+    disks = [{"name": "root", **root}, {"name": "data", "size": "1MiB"}]
+    vm.ensure_idempotent(template="web:2", disks=disks, **OPTIONS)
+    assert is_version_2(vm)
+    pool = root.get("pool", POOL)
+    assert {f"{pool}/{vm.name}-root-web-2.qcow2", f"{pool}/{vm.name}-data.qcow2"} < set(disks_of(vm))
+
+
+@pytest.mark.parametrize("is_attached", [True, False], ids=["attached before", "attached by the same task"])
+@pytest.mark.parametrize("options", [{"template": "web:3"}, {"keep_previous": False}], ids=["rebuild", "delete"])
+def test_attached_previous_disk_is_kept(
+    vm: Vm, template: RunModule, options: dict[str, Any], is_attached: bool
+) -> None:
+    assert_success(template(version="3", path=f"{IMAGES}/disk.qcow2"))
+    for version in ("1", "2"):
+        vm.ensure(template=f"web:{version}", **OPTIONS)
+    disks = [{"name": "root"}, {"name": "old", "pool": POOL, "volume": f"{vm.name}-root.qcow2"}]
+    if is_attached:
+        vm.ensure(disks=disks)
+        for check in (True, False):
+            assert "have the same image" in vm.expect_error(check=check, template="web:1", **OPTIONS)
+    result = vm.ensure_idempotent(**options, **OPTIONS, **({} if is_attached else {"disks": disks}))
+    assert "an earlier root disk" in str(result["warnings"])
+    assert f"{POOL}/{vm.name}-root.qcow2" in disks_of(vm)
+
+
 def test_vm_with_snapshots_is_not_rebuilt(vm: Vm) -> None:
     vm.ensure(template="web:1", **OPTIONS)
     assert_success(vm.modules(vm.host, "kvm_snapshot", vm=vm.name, name="before"))

@@ -92,3 +92,10 @@ def test_running_vm_is_not_stopped_without_permission() -> None:
 def test_saved_memory_needs_the_current_disk() -> None:
     with pytest.raises(ValidationError, match="cannot be rebuilt, because it has saved memory"):
         plan(power="saved")
+
+
+@pytest.mark.parametrize("root", [{"size": "2GiB"}, {"pool": "fast"}])
+def test_options_of_the_root_disk_apply_to_the_new_one(root: dict[str, str]) -> None:
+    lines = plan(disks=[{"name": "root", **root}])
+    assert next(iter(root.values())) in lines[1]
+    assert REPLACED in lines
