@@ -14,6 +14,7 @@ import importlib
 import inspect
 import json
 import os
+import re
 import runpy
 import signal
 import sys
@@ -56,6 +57,7 @@ def main() -> None:
 def kill_after_call(last_call: str, count: int) -> None:
     """Kill this process when a method of libvirt ("class.method") has returned `count` times.
 
+    `last_call` is a regular expression.
     Threads call libvirt one at a time. Otherwise, libvirt could still work on their calls when the next run starts.
     """
     lock = threading.RLock()
@@ -65,7 +67,7 @@ def kill_after_call(last_call: str, count: int) -> None:
             nonlocal count
             with lock:
                 result = method(*args, **keywords)
-                count -= name == last_call
+                count -= bool(re.fullmatch(last_call, name))
                 if count == 0:
                     os.kill(os.getpid(), signal.SIGKILL)
                 return result
