@@ -32,6 +32,6 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 @pytest.fixture(scope="session")
 def private_host(lab: Lab) -> Iterator[PrivateHost]:
     """A separate libvirtd on a lab host."""
-    host = PrivateHost(lab)
+    host = PrivateHost(lab, ["tests.property.on_host.cases"])
     yield host
     host.close()

@@ -18,11 +18,11 @@ from tests.property.private_host import PrivateHost
 @pytest.mark.parametrize("run", ["idle", "raze"])
 def test_wrong_deletions_are_detected(private_host: PrivateHost, run: str) -> None:
     """Deleting nothing or everything is detected as an error in most cases."""
-    errors = [bool(private_host.run_case(seed, run)["wrong"]) for seed in range(10)]
+    errors = [bool(private_host.request(seed, run)["wrong"]) for seed in range(10)]
     assert sum(errors) >= 8
 
 
 def test_random_deletions(private_host: PrivateHost, seed: int) -> None:
     """A failed case prints its actions. Repeat it with `pytest tests/property --seed SEED`."""
-    case = private_host.run_case(seed)
+    case = private_host.request(seed, "call")
     assert not case["wrong"], f"seed {seed}:\n{pprint.pformat(case, width=160, compact=True, sort_dicts=False)}"

@@ -18,7 +18,7 @@ from lxml import etree
 from tests.property.on_host.actions import Context, choose
 from tests.property.on_host.images import HOMES
 from tests.property.on_host.machines import clear_world, create_world, domains
-from tests.property.on_host.modules import call, import_all
+from tests.property.on_host.modules import call, import_all, start_libvirtd
 from tests.property.on_host.oracle import World, check_chains, read_world
 from tests.property.on_host.verdict import find_errors
 
@@ -91,12 +91,13 @@ RUNS: dict[str, RunModule] = {"call": call, "idle": idle, "raze": raze}
 
 def main() -> None:
     """Run cases until the input ends."""
+    start_libvirtd()
     import_all()
     libvirt.registerErrorHandler(lambda _context, _error: None, None)  # errors are raised as exceptions
     connection = libvirt.open("qemu:///system")
     for line in sys.stdin:
-        seed, run = line.split()
-        print(json.dumps(run_case_safely(connection, int(seed), RUNS[run])), flush=True)
+        seed, run = json.loads(line)
+        print(json.dumps(run_case_safely(connection, seed, RUNS[run])), flush=True)
 
 
 if __name__ == "__main__":
