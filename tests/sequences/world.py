@@ -75,6 +75,8 @@ class World:
         self.tolerated = set()
         # Names of VMs whose volumes were kept, which can take the names of new volumes.
         self.with_kept_volumes = set()
+        # Hosts refuse to create a VM that was migrated away from them.
+        self.migrated = set()
         # VMs that are never started, and have an image of another VM as their disk: its path and marks by name.
         self.borrowers = {}
         # Deleted VMs that can be restored, with their disks and templates.

@@ -32,7 +32,7 @@ def create_vm(world):
     if len(world.hosts) > 1 and pick.chance(0.2):
         options["ignition"] = {"ignition": {"version": "3.3.0"}}
         options.pop("cloud_init", None)
-    if change_vm(world, vm, may_refuse=vm.name in world.with_kept_volumes, **options):
+    if change_vm(world, vm, may_refuse=vm.name in world.with_kept_volumes | world.migrated, **options):
         vm.config = {disk["target"]: world.new_disk(vm.name, disk["target"]) for disk in options["disks"]}
         vm.config["sda"].marks = world.templates.get(vm.template, EMPTY)
         vm.set_power(power)

@@ -1,0 +1,55 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Migrate VMs between two hosts."""
+
+from tests.sequences.on_host.observe import POOLS
+from tests.sequences.on_host.server import SOCKETS
+from tests.sequences.oracle import files_of
+from tests.sequences.steps import step
+
+
+def _cannot_migrate(world, vm):
+    """Return whether the documentation allows a refusal."""
+    local = [disk for disk in vm.disks if not disk.files[0].startswith(POOLS["shared"])]
+    has_local_files = any(not path.startswith(POOLS["shared"]) for path in files_of(world.view(vm)))
+    has_overlay = any(len(disk.files) > 1 + (".template." in disk.files[-1]) for disk in local)
+    # The destination may have a volume of the same name.
+    has_namesake = vm.name in world.with_kept_volumes
+    unsupported = vm.power == "saved" or not vm.persistent or world.is_lent(vm) or has_namesake or has_overlay
+    return unsupported or (has_local_files and (vm.snapshots or vm.encrypted or vm.pending))
+
+
+def _migrate(world, source, vms, **selection):
+    (destination,) = (host for host in world.hosts if host is not source)
+    uri = f"qemu+ssh://root@{destination.name}/system?socket={SOCKETS}/libvirt-sock"
+    options = {**selection, "destination": uri, "encryption": "none"}
+    options["storage"] = "copy" if world.pick.chance(0.2) and all(vm.active for vm in vms) else "auto"
+    restarted = [
+        vm for vm in vms if vm.active and any(d["transient"] for d in world.view(vm)["live"]["disks"].values())
+    ]
+    refusable = [vm for vm in vms if _cannot_migrate(world, vm)]
+    if not world.task(source, "kvm_migrate", options, may_refuse=bool(refusable)):
+        return
+    for vm in vms:
+        vm.host = destination
+        world.migrated.add(vm.name)
+    for vm in restarted:
+        power = vm.power
+        vm.set_power("stopped")
+        vm.set_power(power)
+
+
+@step(14, hosts=(2,))
+def migrate(world):
+    vm = world.vm(transient=True)
+    _migrate(world, vm.host, [vm], name=vm.name)
+
+
+@step(4, hosts=(2,))
+def evacuate(world):
+    """Migrate all VMs of a host in one task, as the role host_maintenance does."""
+    source = world.vm(lambda vm: not _cannot_migrate(world, vm)).host
+    vms = [vm for vm in world.vms.values() if vm.host is source and not _cannot_migrate(world, vm)]
+    is_all = len(vms) == len(world.seen[source]["vms"])
+    _migrate(world, source, vms, **({"all": True} if is_all else {"names": [vm.name for vm in vms]}))
