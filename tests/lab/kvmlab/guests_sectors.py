@@ -11,8 +11,6 @@ from kvmlab.errors import LabError
 from kvmlab.guests_packages import install_tools
 from kvmlab.run import run
 
-HELLO = b"KVMOPS-HELLO"
-
 
 def build(source: Path, scratch: Path, image: Path) -> Path:
     """Assemble and link a boot sector. Raises LabError if its size is not 512 bytes."""

@@ -7,22 +7,27 @@ from __future__ import annotations
 
 import os
 import subprocess
+import threading
 from pathlib import Path
 
-from kvmlab import guests, guests_sectors
+from kvmlab import guests
 from kvmlab.run import Log
 from kvmlab.settings import Lab
 
 KVM_DEVICE = os.makedev(10, 232)
-SECONDS = 3
+# Emulation is better than a KVM that needs more time.
+SECONDS = 30
+READY = b"TINY-READY"
+# After this message, QEMU pauses the guest.
+FAILED = b"KVM internal error"
 # The CPU model is `host`, because others can work where it fails. QEMU then aborts, and would write a core dump.
-QEMU = ("prlimit", "--core=0", "qemu-system-x86_64", "-nodefaults", "-display", "none", "-m", "16", "-accel", "kvm",
+QEMU = ("prlimit", "--core=0", "qemu-system-x86_64", "-nodefaults", "-display", "none", "-m", "128", "-accel", "kvm",
         "-cpu", "host", "-serial", "stdio")  # fmt: skip
 
 
 def ensure(lab: Lab, log: Log) -> None:
     """Provide /dev/kvm to the hosts if KVM works. The result is stored until the machine reboots."""
-    result_file, boot = lab.state / "kvm", Path("/proc/sys/kernel/random/boot_id").read_text().strip()
+    result_file, boot = lab.state / "kvm-boots", Path("/proc/sys/kernel/random/boot_id").read_text().strip()
     result = result_file.read_text().split() if result_file.exists() else []
     if result[:1] != [boot]:
         works = Path("/dev/kvm").exists() and boots(lab, log)
@@ -42,16 +47,14 @@ def _create_node(node: Path, works: bool) -> None:
 
 
 def boots(lab: Lab, log: Log) -> bool:
-    """Return whether a boot sector, run by QEMU with KVM, writes its message to the serial port."""
-    guests.ensure(lab.cache, ["hello"], log)
-    try:
-        output = subprocess.run(
-            [*QEMU, "-drive", f"file={lab.cache}/guests/hello.img,format=raw,if=floppy,readonly=on"],
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            timeout=SECONDS,
-            check=False,
-        ).stdout
-    except subprocess.TimeoutExpired as expired:
-        output = expired.stdout or b""
-    return guests_sectors.HELLO in output
+    """Return whether the tiny guest boots with KVM. Some nested hypervisors run a boot sector, but not Linux."""
+    guests.ensure(lab.cache, ["tiny"], log)
+    command = [*QEMU, "-drive", f"file={lab.cache}/guests/tiny.qcow2,format=qcow2,if=virtio,snapshot=on"]
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as qemu:
+        timer = threading.Timer(SECONDS, qemu.kill)
+        timer.start()
+        try:
+            return READY in next((line for line in qemu.stdout or () if READY in line or FAILED in line), b"")
+        finally:
+            timer.cancel()
+            qemu.kill()

@@ -168,6 +168,22 @@ def test_hosts_have_no_kvm_if_no_guest_boots_with_it(tmp_path: Path, monkeypatch
     assert not [device for device in supervisor.device_nodes(lab.host("h1")) if device.endswith("/dev/kvm")]
 
 
+@pytest.mark.parametrize(
+    ("script", "seconds", "expected"),
+    [
+        ("echo SYSLINUX; echo TINY-READY tiny; exec sleep 600", 600, True),
+        ("echo SYSLINUX; echo KVM internal error. Suberror: 1 >&2; exec sleep 600", 600, False),
+        ("echo SYSLINUX; exec sleep 600", 0, False),
+        ("exit 1", 600, False),
+    ],
+)
+def test_kvm_works_only_if_linux_boots(lab, monkeypatch, script, seconds, expected):
+    monkeypatch.setattr(kvm.guests, "ensure", lambda *_arguments: None)
+    monkeypatch.setattr(kvm, "QEMU", ("sh", "-c", script))
+    monkeypatch.setattr(kvm, "SECONDS", seconds)
+    assert kvm.boots(lab, print) == expected
+
+
 @pytest.mark.parametrize("arguments", [[], ["fly"], ["up", "-n", "many"], ["build", "nothing"], ["kill"]])
 def test_invalid_arguments(arguments: list[str], capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit) as caught:
