@@ -15,6 +15,7 @@ kvm_hosts:
     ansible_ssh_args: -o ControlMaster=auto -o ControlPersist=900 -o ServerAliveInterval=15
     ansible_python_interpreter: /usr/bin/python3
     ansible_ssh_common_args: -F /run/{{ lab_name }}-lab/ssh_config
+    ansible_control_path_dir: /run/{{ lab_name }}-lab/ansible
     kvm_allow_emulation: true
     kvm_pools:
       - {name: nas, type: netfs, source: {host: h1, dir: /export, format: nfs}, target: /srv/nas, shared: true}

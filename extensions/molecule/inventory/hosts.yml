@@ -11,3 +11,4 @@ all:
         ansible_user: root
         ansible_python_interpreter: /usr/bin/python3
         ansible_ssh_common_args: -F /run/kvmops-lab/ssh_config
+        ansible_control_path_dir: /run/kvmops-lab/ansible

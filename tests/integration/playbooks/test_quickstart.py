@@ -11,7 +11,12 @@ from tests.integration.support.lab import Lab
 SITE = "kvmops.datacenter.site"
 HOST = "h3"
 # Variables that redirect the host of an inventory to a lab host.
-LOGIN = {"ansible_connection": "ssh", "ansible_host": HOST, "ansible_ssh_common_args": "-F /run/kvmops-lab/ssh_config"}
+LOGIN = {
+    "ansible_connection": "ssh",
+    "ansible_host": HOST,
+    "ansible_ssh_common_args": "-F /run/kvmops-lab/ssh_config",
+    "ansible_control_path_dir": "/run/kvmops-lab/ansible",
+}
 
 
 def test_single_host_inventory_in_check_mode(lab: Lab) -> None:

@@ -171,6 +171,8 @@ def reset(lab: Lab, log: Log) -> None:
     if group:
         log(f"deleting the disks of {names(group)}")
     each(group, hosts.cut_power)
+    # Ansible would wait for the connections to the previous hosts. Without their sockets, they end by themselves.
+    remove_tree(lab.ansible_sockets)
     discard(lab)
     up(lab, len(group) or None, log, bare)
 

@@ -133,6 +133,11 @@ class Lab:
         return self.run / "ssh"
 
     @property
+    def ansible_sockets(self) -> Path:
+        """The directory in which the inventories of the lab let Ansible keep its SSH connections."""
+        return self.run / "ansible"
+
+    @property
     def bmc_password(self) -> Path:
         return self.state / "bmc-password"
 

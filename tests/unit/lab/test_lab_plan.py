@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from kvmlab import bmc, cgroups, cli, gluster, keys, kvm, network, supervisor
+from kvmlab import lab as commands
 from kvmlab.errors import LabError
 from kvmlab.settings import MAX_HOSTS, Lab
 
@@ -33,9 +34,18 @@ def test_names_of_the_default_lab(lab: Lab) -> None:
 def test_labs_share_only_the_cache(lab: Lab) -> None:
     second = Lab.from_environment({"KVMOPS_LAB_NAME": "other"})
     assert second.cache == lab.cache
-    for name in ("namespace", "state", "run", "key", "known_hosts", "ssh_config", "bmc_password"):
+    for name in ("namespace", "state", "run", "key", "known_hosts", "ssh_config", "ansible_sockets", "bmc_password"):
         assert getattr(second, name) != getattr(lab, name)
     assert second.host("h1").uuid != lab.host("h1").uuid
+
+
+def test_reset_drops_the_connections_of_ansible(tmp_path, monkeypatch):
+    lab = Lab("unit", tmp_path / "cache", tmp_path / "state", tmp_path / "run")
+    monkeypatch.setattr(commands, "up", lambda *_arguments: None)
+    lab.ansible_sockets.mkdir(parents=True)
+    (lab.ansible_sockets / "h1").touch()
+    commands.reset(lab, print)
+    assert not lab.ansible_sockets.exists()
 
 
 def test_addresses_and_ids_are_unique(lab: Lab) -> None:
