@@ -4,7 +4,7 @@ PYTHON ?= python3
 VENV := .venv/bin
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test lint sanity unit integration faults molecule onboarding networks ha bench soak test-vm-hosts lab-up lab-down docs build clean venv venv-demo
+.PHONY: help demo test test-all lint sanity unit integration faults molecule onboarding networks ha bench soak test-vm-hosts lab-up lab-down docs build clean venv venv-demo
 
 help: ## list all targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1#\2/p' $(MAKEFILE_LIST) | awk -F'#' '{printf "  make %-12s %s\n", $$1, $$2}'
@@ -12,7 +12,10 @@ help: ## list all targets
 demo: venv-demo ## create a three-host datacenter on this machine (root)
 	@$(VENV)/python -m tools.demo
 
-test: venv ## run everything that CI runs, and stop the lab at the end (root)
+test: venv ## run the quick tier, as CI does, and stop the lab at the end (root)
+	@$(VENV)/python -m tools.run_tests --quick
+
+test-all: venv ## run all tests, also those on VM hosts, and stop the lab at the end (root)
 	@$(VENV)/python -m tools.run_tests
 
 lint: venv ## check format, style, types, and documentation

@@ -13,7 +13,7 @@ from pathlib import Path
 from tools.link import ROOT, link_collection
 from tools.testing import lanes
 from tools.testing.runner import Interrupted, Runner, ensure_output, signals_as_exceptions, signals_ignored
-from tools.testing.stages import EVERYTHING, NEEDS_LAB, OTHER_LAB, OWN_LAB, STAGES
+from tools.testing.stages import EVERYTHING, LAST, NEEDS_LAB, OTHER_LAB, OWN_LAB, QUICK, STAGES
 from tools.testing.tally import Counts, Results, slowest
 
 
@@ -42,7 +42,7 @@ def run_all(names: Sequence[str], runner: Runner) -> Results:
     """Run stages, some of them in the background. The stage lab-down runs last, also after a signal."""
     results: Results = {}
     foreground, background = lanes.split(names)
-    first = [name for name in foreground if name not in (*OWN_LAB, "lab-down")]
+    first = [name for name in foreground if name not in (*OWN_LAB, *LAST, "lab-down")]
     own_lab = [name for name in OWN_LAB if name in foreground]
     # The background process runs this function too. It must not start another one, which would have the same log.
     parallel = [name for name in own_lab if name in OTHER_LAB] if set(own_lab) - set(OTHER_LAB) else []
@@ -51,6 +51,7 @@ def run_all(names: Sequence[str], runner: Runner) -> Results:
             run_stages(first, runner, results, show_output)
             with lanes.background(parallel, runner, results, "own-lab"):
                 run_stages(own_lab[len(parallel) :], runner, results, show_output)
+            run_stages([name for name in LAST if name in foreground], runner, results, show_output)
     except Interrupted as signal:
         print(f"\nStopping: {signal}", flush=True)
         results["signal"] = (0.0, Counts(0, [f"stopped by {signal}"]))
@@ -80,8 +81,9 @@ def arguments() -> argparse.Namespace:
         "stages",
         nargs="*",
         metavar="STAGE",
-        help=f"one of {', '.join(STAGES)} (default: all except benchmarks, faults, soak, and vm-hosts)",
+        help=f"one of {', '.join(STAGES)} (default: all except benchmarks, faults, and soak)",
     )
+    parser.add_argument("--quick", action="store_true", help="only run the stages and tests of `make test`")
     parser.add_argument(
         "--background", type=Path, metavar="FILE", help="run with low priority, and write the results to a file"
     )
@@ -95,9 +97,11 @@ def arguments() -> argparse.Namespace:
 def main() -> None:
     """Run the command line interface."""
     options = arguments()
-    runner = Runner(ROOT, link_collection(), lanes.niceness(options.stages) if options.background else 0)
+    runner = Runner(ROOT, link_collection(), lanes.niceness(options.stages) if options.background else 0, options.quick)
+    if not options.stages:
+        runner.usage.unlink(missing_ok=True)
     start = time.time()
-    results = run_all(options.stages or EVERYTHING, runner)
+    results = run_all(options.stages or (QUICK if options.quick else EVERYTHING), runner)
     if options.background:
         lanes.write(options.background, results)
     else:

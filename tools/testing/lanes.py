@@ -67,9 +67,9 @@ def results_of(names: Sequence[str], file: Path, code: int | None) -> Results:
     return results
 
 
-def command(file: Path, names: Sequence[str]) -> list[str]:
+def command(file: Path, arguments: Sequence[str]) -> list[str]:
     """Return the command that runs stages in the background."""
-    return [sys.executable, "-m", "tools.run_tests", "--background", str(file), *names]
+    return [sys.executable, "-m", "tools.run_tests", "--background", str(file), *arguments]
 
 
 def show_output(process: subprocess.Popen[bytes], names: Sequence[str], log: Path) -> bool:
@@ -102,7 +102,8 @@ def background(
         shown = shown or show_output(process, names, log)
 
     print(f"Running in the background: {', '.join(names)}; see {log}", flush=True)
-    with runner.started(log_name, command(file, names)) as process:
+    arguments = ["--quick", *names] if runner.quick else names
+    with runner.started(log_name, command(file, arguments)) as process:
         try:
             yield show
             process.wait()

@@ -126,18 +126,25 @@ def show(process: subprocess.Popen[bytes], log: BinaryIO, limit: float) -> int:
 class Runner:
     """Runs the programs of stages in the root directory of the checkout, with the tools of .venv."""
 
-    def __init__(self, root: Path, collections: Path, niceness: int = 0) -> None:
-        """Prepare logs and environment. `collections` is the value for ANSIBLE_COLLECTIONS_PATH."""
+    def __init__(self, root: Path, collections: Path, niceness: int = 0, quick: bool = False) -> None:
+        """Prepare logs and environment. `collections` is the value for ANSIBLE_COLLECTIONS_PATH.
+
+        With `quick`, stages only run their tests of the quick tier.
+        """
         self.root = root
         self.niceness = niceness
+        self.quick = quick
         self.logs = root / ".cache" / "logs"
         self.logs.mkdir(parents=True, exist_ok=True)
+        # The tests append the modules, roles, and playbooks that they run in the lab.
+        self.usage = self.logs / "usage.txt"
         self.bin = root / ".venv" / "bin"
         self.env = {
             **os.environ,
             "PATH": f"{self.bin}{os.pathsep}{os.environ.get('PATH', os.defpath)}",
             "ANSIBLE_CONFIG": str(root / "ansible.cfg"),
             "ANSIBLE_COLLECTIONS_PATH": str(collections),
+            "KVMOPS_USAGE": str(self.usage),
             "PYTHONUNBUFFERED": "1",
             # Allow bytecode files, because the tests start some programs hundreds of times.
             "PYTHONDONTWRITEBYTECODE": "",

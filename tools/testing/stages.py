@@ -1,15 +1,17 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The stages of `make test`."""
+"""The stages of `make test` and `make test-all`."""
 
 from __future__ import annotations
 
 import shutil
 import sys
 from collections.abc import Callable, Sequence
+from itertools import takewhile
 from pathlib import Path
 
+from tools.testing import quick
 from tools.testing.runner import Runner
 from tools.testing.sanity import sanity, tracked
 from tools.testing.tally import Counts, of_junit, of_molecule
@@ -18,10 +20,12 @@ LAB = "tests/lab/lab"
 # Each of the two pytest workers uses its own lab, see tests/integration/support/own_lab.py.
 LABS = ("kvmops", "kvmops1")
 VM_HOSTS = "tests/vm_hosts"
-# Seeds of the moments at which the fault tests kill runs. `make test` uses seed 0.
+# Seeds of the moments at which the fault tests kill runs. The other stages use seed 0.
 SOAK_SEEDS = range(1, 11)
 # Number of VMs with running guests on a host that is evacuated. More than one also means that 9 VMs are replaced.
 SOAK_GUESTS = "12"
+# The stage soak also runs the random ones.
+SLOW_HA = ("-m", "soak", "-k", "not test_random_partition")
 
 
 def shell_scripts(root: Path) -> list[str]:
@@ -58,14 +62,17 @@ def lint(runner: Runner) -> Counts:
     return total
 
 
-def pytest(runner: Runner, directory: str, *arguments: str, **variables: str) -> Counts:
-    """Run the tests in a directory with pytest. The arguments are options, or other directories.
+def pytest(runner: Runner, directory: str, *arguments: str, log: str = "", **variables: str) -> Counts:
+    """Run the tests in a directory with pytest. The arguments are other directories, followed by options.
 
-    `variables` are environment variables.
+    `log` replaces the name of the log. `variables` are environment variables.
     """
-    name = directory.replace("/", "-")
+    name = log or directory.replace("/", "-")
+    directories = [directory, *takewhile(lambda argument: not argument.startswith("-"), arguments)]
+    options = arguments[len(directories) - 1 :]
+    selection = quick.select(directories, quick.listed()) if runner.quick else directories
     junit = runner.fresh(f"{name}.xml")
-    command = ["pytest", directory, *arguments, f"--junitxml={junit}", "-ra", "--durations=10"]
+    command = ["pytest", *selection, *options, f"--junitxml={junit}", "-ra", "--durations=10"]
     code = runner.run(name, command, env={**runner.env, **variables})
     return (of_junit([junit]) if junit.exists() else Counts()).with_exit(code, f"pytest {directory}")
 
@@ -84,7 +91,7 @@ def on_labs(*directories: str) -> Callable[[Runner], Counts]:
 
 
 def soak(runner: Runner) -> Counts:
-    """Run the random tests with more cases than `make test`."""
+    """Run the random tests with more cases than `make test-all`."""
     counts = tests("tests/unit", "-n", "2", "-m", "hypothesis", "--hypothesis-profile=soak")(runner)
     counts += tests("tests/property", "-n", "2", "--cases=2000")(runner)
     for seed in SOAK_SEEDS:
@@ -122,6 +129,11 @@ def vm_hosts(runner: Runner) -> Counts:
     return total
 
 
+def ha(runner: Runner) -> Counts:
+    """Run the tests of the cluster without the marker soak. Those of the quick tier run whatever their marker is."""
+    return pytest(runner, "tests/ha", *(() if runner.quick else ("-m", "not soak")), KVMOPS_LAB_NAME=LABS[1])
+
+
 def molecule(runner: Runner) -> Counts:
     """Run all Molecule scenarios. They share a lab, which the scenario `default` starts and stops.
 
@@ -149,28 +161,36 @@ STAGES: dict[str, Callable[[Runner], Counts]] = {
     "unit": tests("tests/unit", "-n", "2"),
     "lab-down-first": lab("down", names=LABS),
     "lab-up": lab("up", names=LABS),
+    "lab-isolation": tests("tests/lab_isolation"),
     "integration": on_labs(
         "tests/faults", *(f"tests/integration/{name}" for name in ("playbooks", "inventory", "modules"))
     ),
     "faults": tests("tests/faults"),
     "property": tests("tests/property", "-n", "2"),
-    "vm-hosts": vm_hosts,
     "lab-reset": lab("reset"),
     "molecule": molecule,
     "onboarding": tests("tests/onboarding"),
     "lab-lifecycle": tests("tests/lab_lifecycle"),
     "networks": lambda runner: pytest(runner, "tests/networks", KVMOPS_LAB_NAME=LABS[1]),
-    "ha": lambda runner: pytest(runner, "tests/ha", "-m", "not soak", KVMOPS_LAB_NAME=LABS[1]),
+    "ha": ha,
+    "ha-slow": lambda runner: pytest(runner, "tests/ha", *SLOW_HA, log="tests-ha-slow", KVMOPS_LAB_NAME=LABS[1]),
+    "vm-hosts": vm_hosts,
+    "coverage": quick.coverage,
     "lab-down": lab("down", names=LABS),
     # -rP prints the output of passed tests, which contains the measured times.
     "benchmarks": tests("tests/benchmarks", "-rP"),
     "soak": soak,
 }
 # The stage integration contains the fault tests.
-EVERYTHING = tuple(name for name in STAGES if name not in {"benchmarks", "faults", "soak", "vm-hosts"})
+EVERYTHING = tuple(name for name in STAGES if name not in {"benchmarks", "faults", "soak"})
+ONLY_IN_FULL_TIER = frozenset({"lab-reset", "molecule", "lab-lifecycle", "ha-slow", "vm-hosts"})
+QUICK = tuple(name for name in EVERYTHING if name not in ONLY_IN_FULL_TIER)
 WITHOUT_LAB = frozenset({"lint", "sanity", "unit"})
 EXCLUSIVE = frozenset({"benchmarks"})
-NEEDS_LAB = frozenset({"integration", "faults", "property", "benchmarks", "vm-hosts", "soak"})
 # These start and stop their own labs. Those that use the second lab run beside the others.
-OTHER_LAB = ("networks", "ha")
+OTHER_LAB = ("networks", "ha", "ha-slow")
 OWN_LAB = (*OTHER_LAB, "lab-lifecycle", "molecule", "onboarding")
+# These wait for all other stages with a lab. Emulated hosts need both cores.
+LAST = ("vm-hosts", "coverage")
+# All other stages use the labs of the stage lab-up.
+NEEDS_LAB = frozenset(STAGES) - {*WITHOUT_LAB, *OWN_LAB, *LAST, "lab-down-first", "lab-up", "lab-reset", "lab-down"}

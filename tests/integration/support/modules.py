@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import io
 import json
+import os
 import signal
 import subprocess
 import tarfile
@@ -84,8 +85,13 @@ class Modules:
         collection.
         """
         if "." not in module and not _transfers_files(args):
-            return {"failed": False, "changed": False, **self._server(host).run(module, args, check, diff)}
-        return self._run(host, module, args, check_mode=check, diff=diff)
+            result = {"failed": False, "changed": False, **self._server(host).run(module, args, check, diff)}
+        else:
+            result = self._run(host, module, args, check_mode=check, diff=diff)
+        if "KVMOPS_USAGE" in os.environ and not result["failed"]:
+            with open(os.environ["KVMOPS_USAGE"], "a", encoding="utf-8") as usage:
+                usage.write(f"module {module}\n")
+        return result
 
     def kill(self, host: str, module: str, seconds: float, /, **args: Any) -> None:
         """Run a module of this collection, and kill it after some seconds if it still runs."""

@@ -156,6 +156,18 @@ def test_stages_with_their_own_lab_run_at_the_same_time(start: Start) -> None:
     assert output.splitlines()[-1] == "3 passed, 0 failed"
 
 
+def test_background_stages_are_in_the_same_tier(start: Start) -> None:
+    stages = """"molecule": lambda _: Counts(1), "ha": lambda runner: Counts(10 if runner.quick else 100)"""
+    output, _stderr = start(stages, names=("--quick", "molecule", "ha")).communicate(timeout=60)
+    assert output.splitlines()[-1] == "11 passed, 0 failed"
+
+
+def test_coverage_waits_for_the_other_lab(start: Start) -> None:
+    stages = """"molecule": lambda _: Counts(1), "ha": lambda _: Counts(1), "coverage": lambda _: Counts(1)"""
+    output, _stderr = start(stages, names=("coverage", "molecule", "ha")).communicate(timeout=60)
+    assert [line.split()[0] for line in output.splitlines()[-4:-1]] == ["molecule", "ha", "coverage"]
+
+
 @pytest.mark.parametrize(
     ("stages", "last", "failed"),
     [
