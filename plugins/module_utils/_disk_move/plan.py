@@ -21,12 +21,12 @@ from .._storage.state import VolumeState, chain
 from .._template.library import IMAGE
 from .._vm import journal
 from .._vm.disk_backends import new_volume_directory
-from .._vm.disks import check_free_name, listed_volume, unreferenced_volumes, volume_of
+from .._vm.disks import check_free_name, listed_volume, unreferenced_volumes
 from .._vm.plan_context import PlanContext
 from .._vm.state import VmState
 from .block_copy import mirror_of
 from .changes import ClearMoveJournal, DeleteSourceVolume, Move, MoveDisk, MoveRunning, MoveStopped, UpdateDiskSource
-from .plan_context import DiskMoveContext
+from .plan_context import DiskMoveContext, find_volume_of
 from .spec import FORMATS, DiskMove, DiskMoveSpec
 
 _DRIVES = {"cdrom": "a CD-ROM drive", "floppy": "a floppy drive"}
@@ -129,7 +129,7 @@ def _volume(task: DiskTask, context: DiskMoveContext) -> VolumeState | None:
     If the disk cannot be moved, raise ValidationError if it was named, or else return None.
     """
     reason = _unsupported_reason(task.node)
-    volume = None if reason else volume_of(task.current_node, context)
+    volume = None if reason else find_volume_of(task.current_node, context)
     if volume is None and not reason:
         reason = f"is on {source_of(task.current_node)}, which is not in an active pool"
     if reason and task.move.disk:
@@ -174,7 +174,7 @@ def _plan_configuration_update(
     """
     if not task.active:
         return []
-    configured = volume_of(task.node, context)
+    configured = find_volume_of(task.node, context)
     if task.live is not None and configured is not None and configured.path == volume.path:
         return []
     for entry in journal.entries_of(state.record, journal.MOVE):
@@ -208,9 +208,12 @@ def _after_pivot(task: DiskTask, entry: Mapping[str, Any], context: DiskMoveCont
     return [ClearMoveJournal(vm, destination)]
 
 
-def can_delete_source(vm: str, source: VolumeState, context: PlanContext, plan: Plan) -> bool:
-    """Return whether the source volume may be deleted. Otherwise, add a warning to the plan."""
-    reason = "it is the image of a template" if source.name.endswith(IMAGE) else context.use_of(source.path, vm).reason
+def can_delete_source(
+    vm: str, source: VolumeState, context: PlanContext, plan: Plan, overlays: Sequence[str] = ()
+) -> bool:
+    """Return whether the source volume may be deleted, together with its `overlays`. Otherwise, add a warning."""
+    is_template = source.name.endswith(IMAGE)
+    reason = "it is the image of a template" if is_template else context.use_of(source.path, vm, overlays).reason
     if reason:
         plan.warnings.append(f"kept source volume {_volume_ref(source)}: {reason.rstrip('.')}.")
     return not reason
@@ -263,7 +266,7 @@ def _is_attached(state: VmState, entry: Mapping[str, Any], context: DiskMoveCont
     copy = listed_volume(entry["volume"], context)
     trees = [state.config] if state.live is None else [state.config, state.live]
     disks = (node for tree in trees for node in tree.iterfind("devices/disk"))
-    volumes = [volume_of(node, context) for node in disks if source_of(node)]
+    volumes = [find_volume_of(node, context) for node in disks if source_of(node)]
     return copy is not None and any(volume is not None and volume.path == copy.path for volume in volumes)
 
 
@@ -347,7 +350,7 @@ def _obsolete_entries(state: VmState, context: DiskMoveContext) -> list[Change]:
     if not entries:
         return []
     trees = [state.config] if state.live is None else [state.config, state.live]
-    volumes = (volume_of(node, context) for tree in trees for node in Disk.nodes(tree) if source_of(node))
+    volumes = (find_volume_of(node, context) for tree in trees for node in Disk.nodes(tree) if source_of(node))
     in_use = {_volume_ref(volume) for volume in volumes if volume is not None}
     obsolete = [entry for entry in entries if not in_use & {entry["source"], entry["volume"]}]
     return [ClearMoveJournal(state.name, entry["volume"]) for entry in obsolete]
