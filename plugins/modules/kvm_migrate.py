@@ -22,8 +22,10 @@ description:
     for a migration or copy that is still active, and completes it or cleans up.
   - Disks on shared storage are not copied. Other disks are copied to volumes with the same pool and name on the
     destination, and deleted on this host after the migration.
-  - The firmware variables, the TPM state, the cloud-init seed, the metadata, and the autostart setting of a VM move
-    with it.
+  - The firmware variables, the TPM state, the cloud-init seed, the Ignition configuration, the previous root disk, the
+    metadata, and the autostart setting of a VM move with it. So do disks that are only attached at its next start.
+  - ISO images, kernels, and similar files in pools are copied if the destination does not have them, and are kept on
+    this host. A kernel outside of pools must exist on the destination.
 options:
   name:
     description: Name of the VM. Mutually exclusive with O(names) and O(all).

@@ -85,6 +85,8 @@ class PreviousDisk(Element):
 
     template = Text("./@template")
     volume = Text("./@volume")
+    # Only after a migration has copied the volume.
+    format = Text("./@format")
 
 
 class SnapshotDefinition(Element):

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Steps of a migration: record it, create the volumes, migrate the VM, and clean up the source.
+"""Steps of a migration: record it, create the volumes, and migrate the VM. complete.py cleans up the source.
 
 The record is in the metadata of the VM, and so on the destination after the migration. A run that is interrupted leaves
 it on one or both hosts, and the next one completes the migration or cleans up, see plan.py.
@@ -12,39 +12,37 @@ from __future__ import annotations
 import json
 import shutil
 import time
-from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.errors import KvmError
-from .._core.hypervisor import NO_DOMAIN, Hypervisor, from_libvirt_error, lookup_or_none
+from .._core.hypervisor import Hypervisor, from_libvirt_error
 from .._core.libs import libvirt
-from .._core.plan import Change, PlanEntry
-from .._core.wait import wait_for
-from .._core.xml import parse_xml, to_xml
+from .._core.plan import Change
+from .._core.xml import parse_xml, remove_all
+from .._domain_xml.metadata import read_metadata
 from .._libvirt.filters import combination, groups_of, plan_filter
-from .._storage.changes import DeleteVolume
-from .._storage.formats import record_formats
-from .._storage.gate import ImageInUse, delete_volumes, undefine_domain
+from .._storage.changes import require_volume
+from .._storage.formats import known_format, record_formats
+from .._storage.gate import ImageInUse, delete_volumes
 from .._vm import journal
 from .._vm.changes import SetMetadata
 from .._vm.migrated import record_migrated
 from .._vm.power import power_off
 from .._vm.state import config_of, require_domain
-from .._vm.state_files import read_state_files, write_state_files
-from .disks import DiskPlan, is_incremental
+from .copies import DiskPlan, is_incremental
+from .files import copy_state_files, has_custom_variables
+from .images import PREVIOUS, for_destination
 from .job import Controller, Report, connection_parameters
 from .peer import peer
 from .post_copy import EndPostCopy, is_interrupted
-from .record import clear_record, write_record
+from .record import clear_record, release_volume, write_record
 from .spec import NONE, TLS, TUNNEL, MigrationSpec
 from .state import find_vm
-from .transfer import create_disks
+from .transfer import copy_medium, create_disks
 
 _SECURE, _INACTIVE, _MIGRATABLE = 1, 2, 8  # virDomainXMLFlags
-_LOCKED = 68  # VIR_ERR_OPERATION_TIMEOUT
-_CACHE_SECONDS = 90  # NFS caches directories for up to 60 s
 _ENCRYPTIONS = {TLS: "TLS", TUNNEL: "SSH tunnel", NONE: "not encrypted"}
 
 
@@ -83,9 +81,9 @@ class Migrate(Change):
         domain = require_domain(host, vm)
         record_formats(host, config_of(domain))
         _define_filters(there, domain)
-        entries = [
-            {"operation": journal.MIGRATE, "volume": copy.volume, "keep": copy.keep} for copy in self.disks.copies
-        ]
+        _record_previous_format(host, vm, self.disks)
+        volumes = {**{copy.volume: copy.keep for copy in self.disks.copies}, **dict.fromkeys(self.disks.merged, False)}
+        entries = [{"operation": journal.MIGRATE, "volume": volume, "keep": keep} for volume, keep in volumes.items()]
         record = {
             "source": host.connection.getHostname(),
             "destination": self.spec.uri,
@@ -98,7 +96,11 @@ class Migrate(Change):
         record_migrated(host, vm, self.spec.host)
         start = time.time()
         try:
-            create_disks(host, there, self.disks.copies)
+            for copy in self.disks.copies:
+                if copy.is_medium:
+                    copy_medium(host, there, copy)
+                    release_volume(host, vm, copy.volume)
+            create_disks(host, there, [copy for copy in self.disks.copies if not copy.is_medium])
             self.migrate(host, domain)
         except (KvmError, libvirt.libvirtError) as error:
             self._clean_up(host, _reason(host, error, start))
@@ -106,6 +108,10 @@ class Migrate(Change):
     def migrate(self, host: Hypervisor, domain: Any) -> None:
         """Migrate the VM after its volumes were created."""
         raise NotImplementedError
+
+    def for_destination(self, xml: str) -> str:
+        """Return a domain XML with the images of the destination."""
+        return for_destination(xml, self.disks.paths, self.disks.rewritten)
 
     def _clean_up(self, host: Hypervisor, reason: str) -> None:
         """Raise KvmError after a failed migration, unless the VM runs on the destination nevertheless."""
@@ -123,13 +129,23 @@ class Migrate(Change):
             return
         if here is None or arrived is not None:
             raise KvmError(f"{message}. Run the task again to complete the migration or to clean up.")
-        volumes = [copy.volume for copy in self.disks.copies if _was_created(there, copy.volume)]
+        listed = journal.volumes_of(here.state.record, journal.MIGRATE)
+        volumes = [volume for volume in listed if _was_created(there, volume)]
         try:
             delete_volumes(there, volumes, vm, assume_unused=True, require_detached=True)
         except ImageInUse as in_use:
             raise KvmError(f"{message}; {in_use} Run the task again.") from in_use
         clear_record(host, vm)
         raise KvmError(f"{message}. It stays on this host, and {'is' if here.is_active else 'is not'} running.")
+
+
+def _record_previous_format(host: Hypervisor, vm: str, disks: DiskPlan) -> None:
+    """Record the format of the previous root disk in the metadata, because its copy has no extended attributes."""
+    previous = read_metadata(config_of(require_domain(host, vm))).get("previous")
+    for copy in disks.copies:
+        if copy.target == PREVIOUS and previous:
+            known = known_format(host, require_volume(host, copy.pool, copy.name).path())
+            SetMetadata(vm, "previous", None, {**previous, **({"format": known} if known else {})}).apply(host)
 
 
 def _define_filters(there: Hypervisor, domain: Any) -> None:
@@ -171,6 +187,11 @@ class MigrateRunning(Migrate):
         return f"{'live' if self.spec.live else 'paused'}, {self._storage}, {_ENCRYPTIONS[self.encryption]}"
 
     def migrate(self, host: Hypervisor, domain: Any) -> None:
+        for xml in (parse_xml(domain.XMLDesc(0)), config_of(domain)):
+            # QEMU transfers the variables into a file, for which libvirt may have neither a directory nor a template.
+            if has_custom_variables(xml):
+                remove_all(xml, "devices/tpm")
+                copy_state_files(host, peer(host, self.spec.uri), xml, self.disks.variables)
         parameters, flags = self._parameters(domain), self._flags()
         controller = Controller(domain, self.spec, self.report)
         controller.run(lambda vm: vm.migrateToURI3(self.spec.uri, parameters, flags))
@@ -204,21 +225,11 @@ class MigrateRunning(Migrate):
             parameters[libvirt.VIR_MIGRATE_PARAM_MIGRATE_DISKS] = copied
         if spec.connections > 1:
             parameters[libvirt.VIR_MIGRATE_PARAM_PARALLEL_CONNECTIONS] = spec.connections
-        if self.disks.paths:
+        if self.disks.paths or self.disks.rewritten:
             live, config = _SECURE | _MIGRATABLE, _SECURE | _INACTIVE
-            parameters[libvirt.VIR_MIGRATE_PARAM_DEST_XML] = with_paths(domain.XMLDesc(live), self.disks.paths)
-            parameters[libvirt.VIR_MIGRATE_PARAM_PERSIST_XML] = with_paths(domain.XMLDesc(config), self.disks.paths)
+            parameters[libvirt.VIR_MIGRATE_PARAM_DEST_XML] = self.for_destination(domain.XMLDesc(live))
+            parameters[libvirt.VIR_MIGRATE_PARAM_PERSIST_XML] = self.for_destination(domain.XMLDesc(config))
         return parameters
-
-
-def with_paths(xml: str, paths: Mapping[str, str]) -> str:
-    """Return a domain XML with other paths of its images."""
-    domain = parse_xml(xml)
-    for source in domain.iterfind("devices/disk//source"):
-        for attribute in ("file", "dev"):
-            if source.get(attribute) in paths:
-                source.set(attribute, paths[source.get(attribute)])
-    return to_xml(domain)
 
 
 class MigrateStopped(Migrate):
@@ -231,10 +242,10 @@ class MigrateStopped(Migrate):
     def migrate(self, host: Hypervisor, domain: Any) -> None:
         """Copy the files, and define the VM on the destination. `CompleteMigration` removes it from this host."""
         there, before = peer(host, self.spec.uri), domain.XMLDesc(_SECURE | _INACTIVE)
-        write_state_files(there, parse_xml(before), read_state_files(parse_xml(before)))
+        copy_state_files(host, there, parse_xml(before), self.disks.variables)
         if domain.isActive() or domain.XMLDesc(_SECURE | _INACTIVE) != before:
             raise KvmError("it was started or changed by another process during the migration")
-        there.connection.defineXML(with_paths(before, self.disks.paths))
+        there.connection.defineXML(self.for_destination(before))
 
 
 class MigrateStateless(MigrateStopped):
@@ -251,68 +262,3 @@ class MigrateStateless(MigrateStopped):
         except (KvmError, libvirt.libvirtError):
             domain.create()
             raise
-
-
-@dataclass(frozen=True)
-class CompleteMigration(Change):
-    """Remove what a migrated VM has left on this host: its definition, and the volumes that were copied."""
-
-    spec: MigrationSpec
-    volumes: tuple[str, ...]
-
-    @property
-    def summary(self) -> str:
-        return f"remove the VM from this host{''.join(f', and volume {volume}' for volume in self.volumes)}"
-
-    def lines(self) -> Sequence[PlanEntry]:
-        """Return the deleted volumes. The definition is part of the migration."""
-        return [entry for volume in self.volumes for entry in DeleteVolume.at(volume).lines()]
-
-    def apply(self, host: Hypervisor) -> None:
-        """Remove the VM from this host. Raise KvmError if it does not exist on the destination."""
-        vm, there = self.spec.name, peer(host, self.spec.uri)
-        arrived, left = find_vm(there, vm), find_vm(host, vm)
-        if arrived is None:
-            raise KvmError(f"VM '{vm}' does not exist on {self.spec.host}, so nothing was removed; run the task again.")
-        if left is not None:
-            _remove(host, vm, left, arrived)
-        host.refreshed.clear()
-        delete_volumes(host, self.volumes, vm, require_detached=True)
-        if arrived.state.record.get("migration", {}).get("running") and not arrived.is_active:
-            problem = f"VM '{vm}': its temporary overlay did not disappear on {self.spec.host}"
-            wait_for(lambda: try_start(arrived.domain), max(self.spec.timeout, _CACHE_SECONDS), problem, interval=1)
-        if self.volumes:
-            # The root disk that a rebuild has replaced was not copied.
-            SetMetadata(vm, "previous", None, None).apply(there)
-        clear_record(there, vm)
-
-
-def try_start(domain: Any) -> bool:
-    """Start a stateless VM. Return False if the cache of a shared file system still shows its deleted overlay."""
-    try:
-        domain.create()
-    except libvirt.libvirtError as error:
-        if ".TRANSIENT" in str(error) and error.get_error_code() == libvirt.VIR_ERR_OPERATION_UNSUPPORTED:
-            return False
-        raise
-    return True
-
-
-def _remove(host: Hypervisor, vm: str, left: Any, arrived: Any) -> None:
-    """Remove the definition of a VM that exists on the destination as well."""
-    if left.is_active:
-        has_arrived = arrived.is_active and not (arrived.waits_for_migration or arrived.is_in_post_copy)
-        if not ((left.waits_for_migration or left.is_in_post_copy) and has_arrived):
-            raise KvmError(f"VM '{vm}' runs on this host, and exists on the destination; nothing was removed.")
-        left.domain.destroy()
-    try:
-        # libvirt may still be completing the migration.
-        lookup_or_none(lambda _name: undefine_domain(host, left.domain), vm, NO_DOMAIN)
-    except libvirt.libvirtError as error:
-        if error.get_error_code() != _LOCKED:
-            raise
-        # libvirt 9.0 keeps the job if QEMU ends on the source during post-copy.
-        raise KvmError(
-            f"VM '{vm}' is on its destination, but libvirt has not released it on this host; restart libvirtd (or "
-            "virtqemud) here, and run the task again."
-        ) from error

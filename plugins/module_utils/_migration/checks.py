@@ -51,6 +51,10 @@ class Candidate:
     # The VM is stopped, and started again on the destination.
     restarts: bool = False
 
+    def find_all(self, path: str) -> list[Any]:
+        """Return the elements of the running VM and of its configuration, which applies at its next start."""
+        return [*self.xml.xpath(path), *(self.vm.state.config.xpath(path) if self.is_live else ())]
+
     @property
     def is_live(self) -> bool:
         """Return whether QEMU migrates the VM."""
@@ -60,7 +64,7 @@ class Candidate:
 def problems_of(candidate: Candidate) -> list[str]:
     """Return all reasons why a VM cannot be migrated."""
     checks = (*_ALWAYS, *(_RUNNING if candidate.is_live else (_memory,) if candidate.restarts else _STOPPED))
-    return [problem for check in checks for problem in check(candidate)]
+    return list(dict.fromkeys(problem for check in checks for problem in check(candidate)))
 
 
 def is_same_host(host: Hypervisor, peer: Hypervisor) -> bool:
@@ -97,7 +101,7 @@ def _checkpoints(candidate: Candidate) -> Iterator[str]:
 def _devices(candidate: Candidate) -> Iterator[str]:
     """Check for devices that depend on the host."""
     devices = candidate.xml.find("devices")
-    if devices.find("hostdev") is not None or devices.find("interface[@type='hostdev']") is not None:
+    if candidate.find_all("devices/hostdev | devices/interface[@type='hostdev']"):
         yield "has a device of the host; detach it, or stop the VM and describe it on the destination"
     if candidate.is_live and devices.find("filesystem") is not None:
         yield "has a shared directory of the host (filesystems); stop the VM first"
@@ -108,7 +112,7 @@ def _devices(candidate: Candidate) -> Iterator[str]:
 def _networks(candidate: Candidate) -> Iterator[str]:
     """Check that the networks, bridges, and filters of the NICs exist on the destination."""
     peer, host = candidate.peer, candidate.spec.host
-    for source in candidate.xml.iterfind("devices/interface/source"):
+    for source in candidate.find_all("devices/interface/source"):
         name, bridge = source.get("network"), source.get("bridge") or source.get("dev")
         if name:
             network = peer.network(name)
@@ -118,7 +122,7 @@ def _networks(candidate: Candidate) -> Iterator[str]:
         elif bridge and _is_missing(peer.connection.interfaceLookupByName, bridge, libvirt.VIR_ERR_NO_INTERFACE):
             yield f"uses the interface '{bridge}', which does not exist on {host}; create it there"
     lookup = peer.connection.nwfilterLookupByName
-    for reference in candidate.xml.iterfind("devices/interface/filterref"):
+    for reference in candidate.find_all("devices/interface/filterref"):
         name = reference.get("filter")
         if not groups_in(name) and _is_missing(lookup, name, libvirt.VIR_ERR_NO_NWFILTER):
             yield f"uses the network filter '{name}', which does not exist on {host}; define it there"
@@ -126,7 +130,7 @@ def _networks(candidate: Candidate) -> Iterator[str]:
 
 def _ports(candidate: Candidate) -> Iterator[str]:
     """Check that the networks of the destination support the port groups, floors, and security groups of NICs."""
-    for nic in candidate.xml.xpath("devices/interface[bandwidth/inbound/@floor or filterref or source/@portgroup]"):
+    for nic in candidate.find_all("devices/interface[bandwidth/inbound/@floor or filterref or source/@portgroup]"):
         port, floor = read_port(candidate.peer, nic), int(nic.xpath("sum(bandwidth/inbound/@floor)"))
         if port is None:
             continue
@@ -137,7 +141,7 @@ def _ports(candidate: Candidate) -> Iterator[str]:
 
 def _security_groups(candidate: Candidate) -> Iterator[str]:
     """Check that the destination has the security groups, with the same rules."""
-    nics = [nic for xml in (candidate.xml, candidate.vm.state.config) for nic in xml.iterfind("devices/interface")]
+    nics = candidate.find_all("devices/interface")
     advice = f"on {candidate.spec.host}; provide it there with kvm_security_group"
     for group in sorted({group for nic in nics for group in groups_of(nic)}):
         here, there = (read_filter(host, GROUP + group) for host in (candidate.host, candidate.peer))

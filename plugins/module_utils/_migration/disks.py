@@ -1,74 +1,46 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find out which disks of a VM are on shared storage, and which ones have to be copied to the destination."""
+"""Find out which images of a VM are on shared storage, and which ones have to be copied to the destination."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import field, replace
+import os
+from collections.abc import Iterator, Sequence
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.hypervisor import Hypervisor
 from .._core.units import MIB, format_size
-from .._domain_xml.devices.disk import format_of, image_location, source_of, target_of
+from .._disk_move.plan_context import find_volume_of
+from .._domain_xml.devices.disk import image_location, source_of
 from .._libvirt.streams import sha256_of_volume
 from .._pool.shared_check import is_shared_with
+from .._storage.formats import confirmed_format
 from .._storage.image_names import read_mounts, shared_name
-from .._storage.state import Backing, VolumeState, chain
+from .._storage.state import Backing, VolumeState
 from .._template.library import all_templates
-from .._vm.disks import seed_volume, volume_of
+from .._vm.disks import listed_volume
 from .._vm.plan_context import PlanContext
+from .copies import DiskCopy, DiskPlan, with_same_mode
+from .files import has_file
+from .images import DISK, FILE, PREVIOUS, VARIABLES, Image, backing_volumes
 from .spec import COPY, INCREMENTAL, SHARED, MigrationSpec
 
-
-@dataclass(frozen=True)
-class DiskCopy:
-    """A disk that is copied to a new volume with the same pool and name on the destination. Sizes are in bytes.
-
-    QEMU copies the writable disks of a running VM during the migration. All others are copied before.
-    """
-
-    target: str
-    pool: str
-    name: str
-    format: str
-    capacity: int
-    # Allocation of the top image, and of the whole backing chain.
-    top_size: int
-    full_size: int
-    by_qemu: bool
-    # Read-only images are ISO images and cloud-init seeds.
-    read_only: bool = False
-    # The source volume is not deleted after the migration, because other VMs may need it.
-    keep: bool = False
-    # Backing image of a linked clone, and the same image on the destination if it has one.
-    original_backing: Backing | None = None
-    backing: Backing | None = None
-
-    @property
-    def volume(self) -> str:
-        """Return the volume as "pool/name"."""
-        return f"{self.pool}/{self.name}"
-
-    @property
-    def size(self) -> int:
-        """Return the number of bytes to copy. With a backing image, only the top image is copied."""
-        return self.top_size if self.backing else self.full_size
+_FLATTEN = "move the disk to another pool with 'flatten: true' (move_disks) first"
+_DELETE_PREVIOUS = "import its template there, or delete the disk with 'keep_previous: false' (kvm_vm)"
 
 
-@dataclass(frozen=True)
-class DiskPlan:
-    """The disks to copy, the changed paths of images, and the reasons why disks cannot be migrated.
+def _volume_ref(volume: VolumeState) -> str:
+    return f"{volume.pool}/{volume.name}"
 
-    `has_shared` is True if the VM writes to shared storage.
-    """
 
-    copies: Sequence[DiskCopy] = ()
-    has_shared: bool = False
-    paths: Mapping[str, str] = field(default_factory=dict)
-    problems: Sequence[str] = ()
+def _cure(copy: DiskCopy) -> str:
+    """Return what to do about an image whose backing image is missing on the destination."""
+    if copy.target == PREVIOUS:
+        return _DELETE_PREVIOUS
+    if copy.by_qemu:
+        return "import the template there, or use 'storage: auto'"
+    return f"{_FLATTEN}, or start the VM, and migrate it while it runs with this disk"
 
 
 class DiskPlanner:
@@ -80,46 +52,71 @@ class DiskPlanner:
         self._mounts = read_mounts() if host.is_local else []
         # Bytes to copy by pool and volume, for all VMs of this run.
         self._planned: dict[str, dict[str, int]] = {}
+        # The first VM of this run that takes a volume with it.
+        self._owners: dict[str, str] = {}
 
-    def plan(self, spec: MigrationSpec, domain: Any, active: bool, leftovers: Sequence[str]) -> DiskPlan:
-        """Return the plan for the disks in the XML of a VM. `active` is True if it runs.
-
-        `leftovers` are volumes on the destination that are deleted before.
-        """
-        copies: list[DiskCopy] = []
-        paths: dict[str, str] = {}
-        problems: list[str] = []
-        has_shared = False
-        for node in domain.iterfind("devices/disk"):
-            if not image_location(node):
-                # an empty drive, or an image on a server
-                has_shared |= bool(source_of(node))
-                continue
-            label = f"disk {target_of(node)}"
-            volume = volume_of(node, self._here)
-            if volume is None:
-                problems.append(f"{label} is on {source_of(node)}, which is not in an active pool; add it to a pool")
-                continue
-            problem = self._pool_problem(volume.pool)
-            if problem:
-                problems.append(f"{label} is in pool '{volume.pool}', {problem}")
-                continue
-            # Names of LUNs are not part of their paths.
-            found = self._there.volume(volume.pool, volume.name)
-            new_path = found.path if found else f"{self._there.pool_path(volume.pool)}/{volume.name}"
-            if new_path != volume.path:
-                paths[volume.path] = new_path
+    def plan(self, spec: MigrationSpec, images: Sequence[Image], leftovers: Sequence[str]) -> DiskPlan:
+        """Return the plan for the images of a VM. `leftovers` are volumes on the destination that are deleted first."""
+        found = [(image, self._volume(image)) for image in images]
+        problems = [problem for image, volume in found for problem in self._location_problems(image, volume)]
+        placed = [(image, volume) for image, volume in found if volume and not self._pool_problem(volume.pool)]
+        local: dict[str, tuple[Image, VolumeState]] = {}
+        # Images on servers have a source, but no location.
+        has_shared = any(image.is_live and source_of(image.node) and not image_location(image.node) for image in images)
+        for image, volume in placed:
             if self._is_shared(volume):
-                has_shared |= node.find("readonly") is None
-                continue
-            if self._has_medium(node, volume):
-                continue
-            problems += [f"{label} {problem}" for problem in self._copy_problems(spec, node, volume, leftovers)]
-            copies.append(self._copy(spec, node, volume, active))
-        copies = with_same_mode(copies)
+                has_shared |= image.is_live and not image.read_only
+                problems += self._backing_problems(image, volume)
+            elif _volume_ref(volume) in leftovers or not self._has_medium(image.node, volume):
+                local.setdefault(volume.path, (image, volume))
+        for image, volume in local.values():
+            problems += [f"{image.label} {problem}" for problem in self._copy_problems(spec, image, volume, leftovers)]
+        copies = with_same_mode([self._copy(spec, image, volume) for image, volume in local.values()])
+        chained = {path for path, copy in zip(local, copies) if copy.by_qemu and copy.original_backing}
         return DiskPlan(
-            tuple(copies), has_shared, paths, (*problems, *([] if problems else self._problems_of(spec, copies)))
+            tuple(copies),
+            has_shared,
+            dict(change for image, volume in placed for change in self._changed_path(image, volume)),
+            tuple(dict.fromkeys(problems or self._problems_of(spec, copies))),
+            rewritten=tuple(source_of(image.node) for image, volume in placed if volume.path in chained),
+            variables=tuple(source_of(image.node) for image, _volume in placed if image.kind == VARIABLES),
         )
+
+    def _volume(self, image: Image) -> VolumeState | None:
+        location = image_location(image.node)
+        if image.kind == DISK or "path" in location:
+            return find_volume_of(image.node, self._here) if location else None
+        volume = listed_volume(f"{location['pool']}/{location['volume']}", self._here)
+        return confirmed_format(self._host, volume) if volume else None
+
+    def _location_problems(self, image: Image, volume: VolumeState | None) -> Iterator[str]:
+        """Yield the reason why an image is neither in a pool that the destination has, nor a file that exists there."""
+        source = source_of(image.node)
+        problem = self._pool_problem(volume.pool) if volume else ""
+        if image.kind == FILE and (problem or not volume):
+            if not has_file(self._peer, source):
+                yield f"{image.label} {source} does not exist on the destination; copy it there"
+        elif volume and problem:
+            yield f"{image.label} is in pool '{volume.pool}', {problem}"
+        elif image.kind == DISK and not volume and image_location(image.node):
+            yield f"{image.label} is on {source}, which is not in an active pool; add it to a pool"
+
+    def _backing_problems(self, image: Image, volume: VolumeState) -> Iterator[str]:
+        """Yield the local backing images of a shared volume that the destination does not have."""
+        for overlay in (volume, *backing_volumes(volume, self._here)) if self._host.is_local else ():
+            path = overlay.backing.path if overlay.backing else ""
+            if path and not shared_name(path, self._mounts) and not has_file(self._peer, path):
+                cure = _DELETE_PREVIOUS if image.kind == PREVIOUS else f"provide it there, or {_FLATTEN}"
+                yield f"{image.label} is based on {path}, which does not exist on the destination; {cure}"
+
+    def _changed_path(self, image: Image, volume: VolumeState) -> Iterator[tuple[str, str]]:
+        """Yield the paths of an image on both hosts if they differ. The destination need not have the same links."""
+        # Names of LUNs are not part of their paths.
+        found = self._there.volume(volume.pool, volume.name)
+        new_path = found.path if found else f"{self._there.pool_path(volume.pool)}/{volume.name}"
+        path = image_location(image.node).get("path", volume.path)
+        if os.path.normpath(path) != os.path.normpath(new_path):
+            yield path, new_path
 
     def _pool_problem(self, pool: str) -> str:
         """Return why the destination cannot use a pool, or ""."""
@@ -150,36 +147,40 @@ class DiskPlanner:
         return len(set(digests)) == 1
 
     def _copy_problems(
-        self, spec: MigrationSpec, node: Any, volume: VolumeState, leftovers: Sequence[str]
+        self, spec: MigrationSpec, image: Image, volume: VolumeState, leftovers: Sequence[str]
     ) -> Iterator[str]:
         """Yield the reasons why a disk cannot be copied."""
+        node, owner = image.node, self._owners.setdefault(volume.path, spec.name) if image.is_own else spec.name
+        if owner != spec.name and node.find("shareable") is None:
+            yield f"is also a disk of VM '{owner}', and not on shared storage; detach it from one of the VMs"
         if spec.storage == SHARED:
             yield "is not on shared storage, and 'storage: shared' does not copy disks; use 'storage: auto'"
         if node.find("shareable") is not None:
             yield "is shared by several VMs and not on shared storage; move it to shared storage"
         if volume.encrypted or node.find(".//encryption") is not None:
             yield "is encrypted and not on shared storage; move it to shared storage"
-        if f"{volume.pool}/{volume.name}" not in leftovers and self._there.volume_exists(volume.pool, volume.name):
+        if _volume_ref(volume) not in leftovers and self._there.volume_exists(volume.pool, volume.name):
             yield (
                 f"has the volume {volume.pool}/{volume.name}, but the destination has another volume with this name; "
                 "delete it there with kvm_volume"
             )
 
-    def _copy(self, spec: MigrationSpec, node: Any, volume: VolumeState, active: bool) -> DiskCopy:
-        known = {other.path: other for other in (*self._here.all_volumes(), volume)}
-        links = {path: other.backing.path for path, other in known.items() if other.backing}
-        full_size = sum(known[path].allocation for path in chain(volume.path, links) if path in known)
-        names = (target_of(node), volume.pool, volume.name, format_of(node) or "raw")
-        is_medium = node.find("readonly") is not None
-        backing = None if spec.storage == COPY or volume.backing is None else self._same_image(volume.backing)
+    def _copy(self, spec: MigrationSpec, image: Image, volume: VolumeState) -> DiskCopy:
+        flattens = spec.storage == COPY and image.kind != PREVIOUS
+        backing = None if flattens or volume.backing is None else self._same_image(volume.backing)
         return DiskCopy(
-            *names,
+            image.name,
+            image.label,
+            volume.pool,
+            volume.name,
+            volume.format,
             volume.capacity,
             top_size=volume.allocation,
-            full_size=full_size,
-            by_qemu=active and not is_medium,
-            read_only=is_medium,
-            keep=is_medium and volume.name != seed_volume(spec.name),
+            full_size=sum(part.allocation for part in (volume, *backing_volumes(volume, self._here))),
+            by_qemu=image.is_live and not image.read_only,
+            read_only=image.read_only,
+            keep=not image.is_own,
+            is_medium=not image.is_own,
             original_backing=volume.backing,
             backing=backing,
         )
@@ -198,15 +199,12 @@ class DiskPlanner:
         for copy in copies:
             original = copy.original_backing
             if original and not copy.backing and (spec.storage == INCREMENTAL or not copy.by_qemu):
-                yield (
-                    f"disk {copy.target} is a linked clone of {original.path}, and the destination does not have this "
-                    "template; import it there, or move the disk with 'flatten: true' (move_disks) first"
-                )
+                problem = "which the destination does not have as a template"
             elif original and copy.backing and not copy.by_qemu and copy.backing.path != original.path:
-                yield (
-                    f"disk {copy.target} is a linked clone of {original.path}, which has another path on the "
-                    "destination; start the VM, and migrate it while it runs"
-                )
+                problem = "which has another path on the destination"
+            else:
+                continue
+            yield f"{copy.label} is a linked clone of {original.path}, {problem}; {_cure(copy)}"
         if self._dry_run:
             self._planned.clear()
         for copy in copies:
@@ -218,17 +216,3 @@ class DiskPlanner:
                     f"the disks need {format_size(-(-need // MIB) * MIB)} in pool '{pool}' of the destination, which "
                     f"has {format_size(free // MIB * MIB)} free; free up space there"
                 )
-
-
-def with_same_mode(copies: Sequence[DiskCopy]) -> list[DiskCopy]:
-    """Return the copies without backing images if QEMU cannot use all of them.
-
-    QEMU copies either only the top images of all disks of a VM, or their whole backing chains.
-    """
-    is_complete = all(copy.backing for copy in copies if copy.by_qemu and copy.original_backing)
-    return [copy if is_complete or not copy.by_qemu else replace(copy, backing=None) for copy in copies]
-
-
-def is_incremental(copies: Sequence[DiskCopy]) -> bool:
-    """Return whether QEMU copies only the top images."""
-    return any(copy.backing for copy in copies if copy.by_qemu)

@@ -5,24 +5,27 @@
 
 from __future__ import annotations
 
-from dataclasses import field, replace
+from dataclasses import field
 from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.errors import NotFoundError, ValidationError
 from .._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from .._core.plan import Change, Plan
-from .._disk_move.plan import can_delete_source
 from .._domain_xml.devices.disk import is_stateless
 from .._vm import journal
 from .._vm.plan_context import PlanContext
 from .._vm.state import require_domain
-from .changes import CompleteMigration, MigrateRunning, MigrateStateless, MigrateStopped
+from .changes import MigrateRunning, MigrateStateless, MigrateStopped
 from .checks import Candidate, certificates, is_same_host, problems_of
-from .disks import DiskCopy, DiskPlan, DiskPlanner
+from .complete import CompleteMigration
+from .copies import DiskPlan
+from .disks import DiskPlanner
+from .images import images_of
 from .job import Controller, Report
 from .peer import peer
 from .recovery import completion, plan_recovery, plan_stay
+from .sources import with_deletions
 from .spec import AUTO, NONE, TLS, TUNNEL, MigrationSpec
 from .state import VmOnHost, find_vm
 
@@ -100,7 +103,7 @@ class MigrationPlanner:
         xml = state.live if is_live else state.config
         # They are deleted first.
         leftovers = journal.volumes_of(state.record, journal.MIGRATE)
-        disks = self._disks(spec, there).plan(spec, xml, is_live, leftovers)
+        disks = self._disks(spec, there).plan(spec, list(images_of(state, is_live)), leftovers)
         encryption, reason = self._encryption(spec, disks) if is_live else (NONE, "")
         candidate = Candidate(spec, encryption, here, xml, self._host, there, self._dry_run, restarts)
         problems = [f"it {problem}" for problem in [*problems_of(candidate), *([reason] if reason else [])]]
@@ -114,21 +117,15 @@ class MigrationPlanner:
             )
         if problems:
             raise ValidationError(f"VM '{spec.name}' cannot be migrated to {spec.host}: {'; '.join(problems)}.")
-        disks = replace(disks, copies=tuple(self._with_kept_source(spec.name, copy, plan) for copy in disks.copies))
+        disks = with_deletions(spec.name, disks, PlanContext(self._host), PlanContext(there), plan)
         migrate = MigrateRunning if is_live else MigrateStateless if restarts else MigrateStopped
-        volumes = tuple(copy.volume for copy in disks.copies if not copy.keep)
+        volumes = (*(copy.volume for copy in disks.copies if not copy.keep), *disks.merged)
         # An interrupted migration has disabled it.
         autostart = state.autostart or bool(state.record.get("migration", {}).get("autostart"))
         return [
             migrate(spec, disks, encryption, autostart, self._report_for(spec), plan.warnings),
             CompleteMigration(spec, volumes),
         ]
-
-    def _with_kept_source(self, vm: str, copy: DiskCopy, plan: Plan) -> DiskCopy:
-        """Return a copy whose source volume is kept if something else needs it. `plan` gets a warning for this."""
-        context = PlanContext(self._host)
-        source = None if copy.keep else context.volume(copy.pool, copy.name)
-        return copy if source is None or can_delete_source(vm, source, context, plan) else replace(copy, keep=True)
 
     def _disks(self, spec: MigrationSpec, there: Hypervisor) -> DiskPlanner:
         planner: DiskPlanner = self._host.cached(

@@ -39,13 +39,20 @@ def write_record(host: Hypervisor, vm: str, record: Mapping[str, Any], entries: 
     SetMetadata(vm, "migration", None, {**record, **current}).apply(host)
     if domain.autostart():
         domain.setAutostart(0)
-    # Images of snapshots on shared storage.
-    images = [] if entries else journal.entries_of(read_metadata(config_of(domain)), journal.SNAPSHOT)
-    set_journal(host, vm, [*images, *entries] or None)
+    # Images of snapshots on shared storage. Volumes are only copied from other pools.
+    local = tuple(f"{entry['volume'].partition('/')[0]}/" for entry in entries)
+    images = journal.entries_of(read_metadata(config_of(domain)), journal.SNAPSHOT)
+    set_journal(host, vm, [*(image for image in images if not image["volume"].startswith(local)), *entries] or None)
     definitions = [{"name": snapshot.getName(), "xml": snapshot.getXMLDesc(_SECURE)} for snapshot in snapshots]
     SetMetadata(vm, "snapshots", None, definitions or None).apply(host)
     for snapshot in snapshots:
         snapshot.delete(_METADATA_ONLY)
+
+
+def release_volume(host: Hypervisor, vm: str, volume_ref: str) -> None:
+    """Remove a volume from the journal, so that no run deletes its copy. Other VMs may use it from now on."""
+    entries = read_metadata(config_of(require_domain(host, vm))).get("journal") or ()
+    set_journal(host, vm, [entry for entry in entries if entry["volume"] != volume_ref] or None)
 
 
 def clear_record(host: Hypervisor, vm: str) -> None:

@@ -18,8 +18,8 @@ from .._core.wait import wait_for
 from .._storage.gate import delete_volumes, undefine_domain
 from .._vm import journal
 from .._vm.state import require_domain
-from .changes import CompleteMigration
 from .checks import is_same_host
+from .complete import CompleteMigration
 from .job import Report
 from .peer import peer
 from .post_copy import EndPostCopy, is_interrupted

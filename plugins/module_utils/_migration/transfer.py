@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
+from threading import Lock
 from typing import Any
 
 from .._core.hypervisor import Hypervisor
@@ -14,17 +15,28 @@ from .._storage.changes import CreateVolume, require_volume, volume_xml
 from .._storage.gate import copy_to_host, create_volume
 from .._storage.pool_volumes import initial_allocation
 from .._storage.state import refresh
-from .disks import DiskCopy
+from .copies import DiskCopy
+
+_MEDIA_LOCK = Lock()
 
 
-def create_disks(host: Hypervisor, peer: Hypervisor, copies: Iterable[DiskCopy]) -> None:
+def copy_medium(host: Hypervisor, peer: Hypervisor, copy: DiskCopy) -> None:
+    """Copy a read-only image, unless this run has copied it for another VM."""
+    with _MEDIA_LOCK:
+        copied: set[str] = peer.cached("copied media", set)
+        if copy.volume not in copied:
+            create_disks(host, peer, [copy])
+            copied.add(copy.volume)
+
+
+def create_disks(host: Hypervisor, peer: Hypervisor, copies: Sequence[DiskCopy]) -> None:
     """Create the volumes on the destination, and copy those that QEMU does not copy."""
     for copy in copies:
         if copy.by_qemu:
             CreateVolume(copy.pool, copy.name, copy.capacity, copy.format, copy.backing).apply(peer)
             continue
         source = require_volume(host, copy.pool, copy.name)
-        file_size = int(source.info()[1]) if copy.format == "raw" else _file_size(source)
+        file_size = copy.capacity if copy.format == "raw" else _file_size(source)
         xml = volume_xml(copy.name, file_size, "raw", allocation=initial_allocation(peer, copy.pool))
         copy_to_host(host, source, peer, create_volume(peer, copy.pool, xml))
     for pool in dict.fromkeys(copy.pool for copy in copies):

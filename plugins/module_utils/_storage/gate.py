@@ -290,7 +290,7 @@ def _try_delete(volume: Any) -> bool:
     return True
 
 
-def undefine_domain(host: Hypervisor, domain: Any, keep_tpm: bool = False) -> None:
+def undefine_domain(host: Hypervisor, domain: Any, keep_tpm: bool = False, keep_nvram: bool = False) -> None:
     """Undefine a domain with all files that libvirt manages for it (virDomainUndefineFlags).
 
     The file with the firmware variables is kept if another domain uses it.
@@ -308,7 +308,7 @@ def undefine_domain(host: Hypervisor, domain: Any, keep_tpm: bool = False) -> No
         # By default, libvirt names the file after the domain.
         implied = use.users_of_file(f"{domain.name()}_VARS.fd") - {domain.name()}
         shared = use.use_of(path, domain.name()).users if path else implied
-        keep = libvirt.VIR_DOMAIN_UNDEFINE_KEEP_NVRAM if shared else libvirt.VIR_DOMAIN_UNDEFINE_NVRAM
+        keep = libvirt.VIR_DOMAIN_UNDEFINE_KEEP_NVRAM if shared or keep_nvram else libvirt.VIR_DOMAIN_UNDEFINE_NVRAM
         domain.undefineFlags(flags | keep)
 
 

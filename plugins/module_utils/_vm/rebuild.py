@@ -189,7 +189,8 @@ def _new_disk(
     previous = state.record.get("previous") or {}
     if previous.get("template") == template.label and listed_volume(previous["volume"], context):
         pool, _slash, name = previous["volume"].partition("/")
-        return provision(spec, DeviceSpec(ROOT, {}, {"pool": pool, "volume": name}), None, pool, context)
+        image = {"pool": pool, "volume": name, **({"format": previous["format"]} if "format" in previous else {})}
+        return provision(spec, DeviceSpec(ROOT, {}, image), None, pool, context)
     requested = next((disk for disk in spec.devices.get("disks", ()) if disk.name == ROOT), DeviceSpec(ROOT))
     context.check_template(template, ("disks",))
     size = requested.extra.get("size") or max(current.capacity, template.capacity)

@@ -412,19 +412,3 @@ def test_linked_clone_keeps_its_template_and_its_medium(vm: Vm) -> None:
     assert "t-migrate-linked+1.template.qcow2" in vm.lab.exec(DESTINATION, "qemu-img", "info", "-U", disk)
     assert vm.volumes() == [f"default/{medium['volume']}"]
     assert f"default/{medium['volume']}" in moved.volumes()
-
-
-def test_previous_root_disk_is_not_copied(vm: Vm) -> None:
-    """It stays on the source, where it can still be deleted."""
-    name, source = "t-migrate-rebuilt", "/var/cache/kvmops-lab/guests/hello.img"
-    for host in (vm.host, DESTINATION):
-        for version in ("1", "2"):
-            assert_success(vm.modules(host, "kvm_template", name=name, version=version, pool="default", src=source))
-    options: dict[str, Any] = {"nics": [], "rebuild": True, "apply": "restart", "force": True}
-    vm.ensure(template=f"{name}:1", state="paused", **options)
-    vm.ensure(template=f"{name}:2", **options)
-    assert_success(migrate(vm, encryption="none"))
-    assert "previous" not in check_location(vm, DESTINATION, state=3).xml
-    assert vm.volumes() == [f"default/{vm.name}-root.qcow2"]
-    vm.ensure(state="absent", remove_disks=True)
-    assert vm.volumes() == []

@@ -61,11 +61,12 @@ def test_interrupted(monkeypatch: pytest.MonkeyPatch, writes: int) -> None:
         assert domain.snapshotCurrent().getName() == "second"
 
 
-def test_images_of_snapshots_stay_in_the_journal() -> None:
+@pytest.mark.parametrize("entries", [[], [{"operation": "migrate", "volume": "local/a-seed.iso"}]])
+def test_images_of_snapshots_stay_in_the_journal(entries: list[Any]) -> None:
     """They would never be deleted otherwise."""
     with default_host() as connection:
         host = Hypervisor(connection, URI)
         changes.set_journal(host, VM, IMAGES)
-        record.write_record(host, VM, {"source": "h1"}, [])
+        record.write_record(host, VM, {"source": "h1"}, entries)
         record.clear_record(host, VM)
         assert read_metadata(config_of(connection.lookupByName(VM))) == {"journal": IMAGES}
