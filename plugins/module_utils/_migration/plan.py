@@ -96,8 +96,8 @@ class MigrationPlanner:
         """Return the steps of a migration. Raise ValidationError with all reasons why it is impossible."""
         state = here.state
         # libvirt cannot migrate transient disks, and there is nothing to lose.
-        restarts = is_stateless(state.config) and (
-            here.is_active or bool(state.record.get("migration", {}).get("running"))
+        restarts = (
+            is_stateless(state.live) if here.is_active else bool(state.record.get("migration", {}).get("running"))
         )
         is_live = here.is_active and not restarts
         xml = state.live if is_live else state.config

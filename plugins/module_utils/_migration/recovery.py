@@ -17,6 +17,7 @@ from .._core.plan import Change, Plan
 from .._core.wait import wait_for
 from .._storage.gate import delete_volumes, undefine_domain
 from .._vm import journal
+from .._vm.power import Start
 from .._vm.state import require_domain
 from .checks import is_same_host
 from .complete import CompleteMigration
@@ -97,6 +98,9 @@ def plan_stay(host: Hypervisor, spec: MigrationSpec, here: VmOnHost, report: Rep
         )
     else:
         plan_recovery(host, spec, here, report, plan)
+    if plan.changes and record["migration"].get("running") and not here.is_active:
+        # The migration has stopped a stateless VM.
+        plan.changes.append(Start(spec.name))
 
 
 def _find_settled(host: Hypervisor, uri: str, here: VmOnHost) -> VmOnHost | None:
