@@ -189,7 +189,8 @@ class MigrateRunning(Migrate):
     def migrate(self, host: Hypervisor, domain: Any) -> None:
         for xml in (parse_xml(domain.XMLDesc(0)), config_of(domain)):
             # QEMU transfers the variables into a file, for which libvirt may have neither a directory nor a template.
-            if has_custom_variables(xml):
+            # It writes the file only when the guest runs.
+            if has_custom_variables(xml) or domain.state()[0] == libvirt.VIR_DOMAIN_PAUSED:
                 remove_all(xml, "devices/tpm")
                 copy_state_files(host, peer(host, self.spec.uri), xml, self.disks.variables)
         parameters, flags = self._parameters(domain), self._flags()

@@ -142,7 +142,7 @@ def test_kernel_outside_of_pools_is_required(vm):
 
 
 @STATES
-@pytest.mark.parametrize("folder", [IMAGES, OUTSIDE, f"/srv/shared/{SHARED}"])
+@pytest.mark.parametrize("folder", [IMAGES, OUTSIDE, "/var/lib/libvirt/qemu/nvram", f"/srv/shared/{SHARED}"])
 def test_custom_firmware_variables(vm, state, folder):
     path = f"{folder}/{vm.name}.fd"
     vm.lab.exec(vm.host, "sh", "-c", f"head -c 128k /dev/urandom > {path}")
