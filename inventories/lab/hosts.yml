@@ -12,5 +12,5 @@ kvm_hosts:
     ansible_user: root
     ansible_python_interpreter: /usr/bin/python3
     ansible_ssh_common_args: -F /run/kvmops-lab/ssh_config
-    # All labs have root@h1, so each one keeps its SSH connections next to its SSH configuration.
-    ansible_control_path_dir: "{{ ansible_ssh_common_args.split()[1] | dirname }}/ansible"
+    # All labs have root@h1, so each one keeps its SSH connections in its own directory.
+    ansible_control_path_dir: "{{ ansible_ssh_common_args | regex_search('/run/[^/]+-lab') or '/run/kvmops-lab' }}/ansible"
