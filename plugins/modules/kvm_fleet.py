@@ -188,14 +188,13 @@ errors:
 """
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
     connection_options,
     module_result,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import OtherHosts
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.deleting import connect_for_deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.purge import check_moved, specs_to_purge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.resource import (
     converge_vms,
@@ -213,8 +212,7 @@ def main() -> None:
         supports_check_mode=True,
         required_if=[("purge", True, ["fleet"])],
     )
-    with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
-        host.other_hosts = OtherHosts.from_params(module.params)
+    with module_result(module) as report, connect_for_deletions(module) as host:
         host.assumed = AssumedObjects.from_params(module.params, module.check_mode)
         set_cluster_macs(host, module.params["cluster_macs"])
         specs = [*fleet_specs(module.params), *specs_to_purge(host, module.params)]

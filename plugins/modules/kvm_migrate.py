@@ -177,6 +177,7 @@ options:
         exceeded, the task fails but the copy job continues. Run the task again to resume waiting.
     type: int
 extends_documentation_fragment:
+  - kvmops.datacenter.deletion.trash
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
   - kvmops.datacenter.kvm.actiongroup
@@ -298,12 +299,12 @@ errors:
 import signal
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
     connection_options,
     module_result,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import deletion_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._disk_move.resource import converge_moves
 from ansible_collections.kvmops.datacenter.plugins.module_utils._disk_move.spec import (
@@ -320,16 +321,17 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._migration.spec 
     migration_specs,
     selected_names,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.deleting import connect_for_deletions
 
 
 def main() -> None:
-    options = {**disk_move_options(), **migration_options(), **connection_options()}
+    options = {**disk_move_options(), **migration_options(), **deletion_options("trash_days"), **connection_options()}
     module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report:
         params, dry_run = module.params, module.check_mode
-        check_options(params)
-        moves = disk_move_specs(params) if params["move_disks"] is not None else []
-        with connect(params["uri"], module.run_command) as host:
+        with connect_for_deletions(module) as host:
+            check_options(params)
+            moves = disk_move_specs(params) if params["move_disks"] is not None else []
             host.assumed = AssumedObjects.from_params(params, dry_run)
             if moves:
                 outcomes = converge_moves(host, moves, dry_run)

@@ -94,6 +94,7 @@ options:
     type: int
     default: 4
 extends_documentation_fragment:
+  - kvmops.datacenter.deletion.trash
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
   - kvmops.datacenter.kvm.actiongroup
@@ -199,23 +200,27 @@ errors:
 
 from datetime import datetime, timezone
 
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
     connection_options,
     module_result,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import deletion_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot.resource import converge_snapshots
 from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot.spec import snapshot_options, snapshot_specs
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.deleting import connect_for_deletions
 
 
 def main() -> None:
-    module = KvmModule(argument_spec={**snapshot_options(), **connection_options()}, supports_check_mode=True)
+    module = KvmModule(
+        argument_spec={**snapshot_options(), **deletion_options("trash_days"), **connection_options()},
+        supports_check_mode=True,
+    )
     with module_result(module) as report:
         params, now = module.params, datetime.now(timezone.utc)
-        specs = snapshot_specs(params, now)
-        with connect(params["uri"], module.run_command) as host:
+        with connect_for_deletions(module) as host:
+            specs = snapshot_specs(params, now)
             outcomes = converge_snapshots(host, specs, now, module.check_mode, params["parallel"], params["consistent"])
             report(bulk_result(outcomes, "vms", module._diff))
 

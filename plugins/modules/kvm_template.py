@@ -435,20 +435,21 @@ errors:
 """
 
 from ..module_utils._core.check_mode import AssumedObjects
-from ..module_utils._core.hypervisor import connect
 from ..module_utils._core.module import connection_options, module_result
-from ..module_utils._core.other_hosts import OtherHosts, deletion_options
+from ..module_utils._core.other_hosts import deletion_options
 from ..module_utils._core.resource_module import ListModule
+from ..module_utils._storage.deleting import connect_for_deletions
 from ..module_utils._template_publish.resource import converge_templates
 from ..module_utils._template_publish.spec import TemplateSpec, template_options
 
 
 def main() -> None:
-    module = ListModule("templates", template_options(), {**connection_options(), **deletion_options("other_hosts")})
+    module = ListModule(
+        "templates", template_options(), {**connection_options(), **deletion_options("other_hosts", "trash_days")}
+    )
     with module_result(module) as report:
         specs = module.specs(lambda params: TemplateSpec.from_params(params, module.tmpdir))
-        with connect(module.params["uri"], module.run_command) as host:
-            host.other_hosts = OtherHosts.from_params(module.params)
+        with connect_for_deletions(module) as host:
             host.assumed = AssumedObjects.from_params(module.params, module.check_mode)
             report(module.result(converge_templates(host, specs, module.check_mode)))
 

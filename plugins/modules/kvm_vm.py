@@ -131,24 +131,28 @@ restart_required:
 """
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects, assumed_option
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
     connection_options,
     module_result,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import OtherHosts, deletion_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import deletion_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.argument_spec import vm_arguments
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.deleting import connect_for_deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.resource import converge_vms
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.spec import VmSpec
 
 
 def main() -> None:
-    options = {**vm_arguments(), **assumed_option(), **deletion_options("other_hosts"), **connection_options()}
+    options = {
+        **vm_arguments(),
+        **assumed_option(),
+        **deletion_options("other_hosts", "trash_days"),
+        **connection_options(),
+    }
     module = KvmModule(argument_spec=options, supports_check_mode=True)
-    with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
-        host.other_hosts = OtherHosts.from_params(module.params)
+    with module_result(module) as report, connect_for_deletions(module) as host:
         host.assumed = AssumedObjects.from_params(module.params, module.check_mode)
         outcomes = converge_vms(host, [VmSpec.from_params(module.params)], dry_run=module.check_mode)
         report(single_result(outcomes[0], "vm", module._diff))

@@ -412,12 +412,12 @@ errors:
 from typing import Any
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import connection_options, module_result
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import OtherHosts, deletion_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import deletion_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import converge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import ListModule
 from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_ref import ImageRef
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.deleting import connect_for_deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.download import staged_files
 from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.resource import VOLUME
 from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.spec import (
@@ -436,11 +436,12 @@ def image_of(params: dict[str, Any]) -> ImageRef | None:
 
 
 def main() -> None:
-    module = ListModule("volumes", volume_options(), {**connection_options(), **deletion_options("other_hosts")})
+    module = ListModule(
+        "volumes", volume_options(), {**connection_options(), **deletion_options("other_hosts", "trash_days")}
+    )
     with module_result(module) as report:
         specs = module.specs(lambda params: VolumeSpec.from_params(params, image_of(params)))
-        with connect(module.params["uri"], module.run_command) as host:
-            host.other_hosts = OtherHosts.from_params(module.params)
+        with connect_for_deletions(module) as host:
             host.assumed = AssumedObjects.from_params(module.params, module.check_mode)
             outcomes = converge(host, VOLUME, specs, dry_run=module.check_mode)
             report(module.result(outcomes))

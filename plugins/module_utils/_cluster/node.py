@@ -21,7 +21,8 @@ from .._core.plan import Change
 from .._core.text import HIDDEN
 from .._core.xml import parse_xml, to_xml
 from .._ha.cib import child, set_values
-from .._ha.member import AGENT, MEMBER_FILE
+from .._ha.member import AGENT
+from .._libvirt.cluster_records import MEMBER_FILE
 from .._system.commands import JOURNAL, RunCommands, activated, begin, plan_started, plan_stopped, read_units, systemctl
 from .._system.files import WriteFile, changed_file, deleted_files, managed_file, read_text
 from .corosync import CONFIG, KEY, nodes_of, parse_config

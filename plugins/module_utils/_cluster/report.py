@@ -22,8 +22,9 @@ from .._core.units import MIB
 from .._core.xml import parse_xml
 from .._ha.cib import read_status, values_of
 from .._ha.definition import read_vms
-from .._ha.member import MEMBER_FILE, Member
+from .._ha.member import Member
 from .._host_check.context import read_packages
+from .._libvirt.cluster_records import MEMBER_FILE
 from .._system.distributions import host_family
 from .._system.files import read_text
 from .._system.machine import memory

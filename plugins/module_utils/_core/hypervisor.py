@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 from .check_mode import AssumedObjects
 from .errors import KvmError, NotFoundError, ValidationError, WaitTimeoutError
 from .libs import libvirt
-from .other_hosts import OtherHosts
+from .other_hosts import TRASH_DAYS, OtherHosts
 from .text import printable
 
 # virErrorNumber, https://libvirt.org/html/libvirt-virterror.html. These are numbers because this module is also
@@ -120,6 +120,11 @@ class Hypervisor:
         self.assumptions: list[str] = []
         # Images on shared storage that are in use by other hosts.
         self.other_hosts = OtherHosts({}, is_set=False)
+        # Days that deleted guest data stays in the trash, and the reason why a pool deletes it at once, for plans.
+        self.trash_days = TRASH_DAYS
+        self.why_no_trash: Callable[[str], str] = lambda _pool: ""
+        # Warnings of this run that belong to no plan.
+        self.warnings: list[str] = []
         # For each image path, the VMs of this run whose plans use it.
         self.claims: dict[str, set[str]] = {}
         # VMs of other hosts and of this run by MAC address, and the part of a range that this host uses (_vm/macs.py).

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Images on shared storage that other hosts of the cluster use. Roles pass them in the option `other_hosts`."""
+"""Options of modules that delete data. With `other_hosts`, roles pass the shared images that other hosts use."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from .dataclass import dataclass
 from .errors import ValidationError
 from .options import argument, to_documentation
 
+TRASH_DAYS, _MAX_TRASH_DAYS = 3, 3650
 _SHARED = (
     "a stopped VM of another host may need it, because the storage may be shared; set 'other_hosts', to {} if no other "
     "host can access the storage."
@@ -31,6 +32,21 @@ _OPTIONS: dict[str, Any] = {
             ),
         ],
         "type": "dict",
+    },
+    "trash_days": {
+        "description": [
+            (
+                "Days that deleted disks, templates, and VMs stay in the trash of their pool. "
+                "M(kvmops.datacenter.kvm_trash) restores them. V(0) deletes them at once."
+            ),
+            (
+                "Only pools of files have a trash, and only while they have at least 15 % of free space. The plan "
+                "names each deletion that cannot be undone."
+            ),
+            "Each run removes the entries that have expired. This does not count as a change.",
+        ],
+        "type": "int",
+        "default": TRASH_DAYS,
     },
     "assume_unused": {
         "description": [
@@ -54,6 +70,14 @@ def deletion_options(*names: str) -> dict[str, Any]:
 def deletion_documentation(*names: str) -> dict[str, Any]:
     """Return the documentation of the named options."""
     return {name: to_documentation(_OPTIONS[name]) for name in names}
+
+
+def trash_days(params: Mapping[str, Any]) -> int:
+    """Return the value of the option `trash_days`. Raise ValidationError if it is invalid."""
+    days: int = TRASH_DAYS if params["trash_days"] is None else params["trash_days"]
+    if not 0 <= days <= _MAX_TRASH_DAYS:
+        raise ValidationError(f"trash_days {days} is out of range; set 0 to {_MAX_TRASH_DAYS}.")
+    return days
 
 
 @dataclass(frozen=True)

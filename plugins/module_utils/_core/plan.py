@@ -32,7 +32,7 @@ NEXT_BOOT = "next_boot"
 class PlanEntry:
     """The description of a change in results: its summary, the values before and after, and the time of its effect.
 
-    None means that the object or the property does not exist.
+    None means that the object or the property does not exist. `trash` is the pool of guest data that is deleted.
     """
 
     summary: str
@@ -40,6 +40,7 @@ class PlanEntry:
     before: Any
     after: Any
     when: str = NOW
+    trash: str = field(default="", compare=False)
 
 
 class Change:
@@ -50,6 +51,11 @@ class Change:
     """
 
     when: str = NOW
+
+    @property
+    def trash(self) -> str:
+        """Return the pool whose trash gets the guest data that this change deletes, or ""."""
+        return ""
 
     @property
     def needs_file(self) -> bool:
@@ -68,7 +74,7 @@ class Change:
 
     def lines(self) -> Sequence[PlanEntry]:
         """Return the entries of the plan for this change. Subclasses may return none or several."""
-        return [PlanEntry(self.summary, *self.difference, self.when)]
+        return [PlanEntry(self.summary, *self.difference, self.when, self.trash)]
 
     def apply(self, host: Hypervisor) -> None:
         """Apply the change to the hypervisor."""
@@ -89,6 +95,8 @@ class Plan:
     facts: dict[str, Any] | None = None
     # Number of changes that were applied. It is lower than their total if the plan failed.
     done: int = 0
+    # Reasons why guest data is deleted at once, by pool.
+    no_trash: dict[str, str] = field(default_factory=dict)
 
     @property
     def needs_file(self) -> bool:
@@ -114,16 +122,18 @@ class Plan:
 
     def lines(self) -> list[dict[str, str]]:
         """Return the plan for the result of a module."""
-        return [{"summary": entry.summary, "when": entry.when} for entry in self._entries()]
+        notes = {pool: f" (cannot be undone: {reason})" for pool, reason in self.no_trash.items() if reason}
+        return [{"summary": entry.summary + notes.get(entry.trash, ""), "when": entry.when} for entry in self.entries()]
 
-    def _entries(self) -> list[PlanEntry]:
+    def entries(self) -> list[PlanEntry]:
+        """Return the entries of all changes."""
         return [entry for change in self.changes for entry in change.lines()]
 
     def diff(self) -> dict[str, Any]:
         """Return the values before and after the plan for diff mode. Unchanged values are omitted."""
         entries = [
             (f"{entry.what} (at the next boot)" if entry.when == NEXT_BOOT else entry.what, entry)
-            for entry in self._entries()
+            for entry in self.entries()
         ]
         return {
             "before_header": self.object_name,
@@ -311,6 +321,7 @@ def _make_plan(host: Hypervisor, resource: Resource[Spec], spec: Spec) -> Outcom
     try:
         with libvirt_errors(name):
             plan = resource.plan(host, spec)
+            plan.no_trash = {entry.trash: host.why_no_trash(entry.trash) for entry in plan.entries() if entry.trash}
         plan.warnings += host.assumptions[assumption_count:]
         return Outcome(name, plan)
     except KvmError as error:

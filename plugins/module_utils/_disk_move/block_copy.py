@@ -65,7 +65,7 @@ def start(host: Hypervisor, domain: Any, copy: BlockCopy) -> None:
     etree.SubElement(node, "driver", {"name": "qemu", "type": copy.format})
     node.append(source_element(copy.disk_type, copy.path))
     limits = {libvirt.VIR_DOMAIN_BLOCK_COPY_BANDWIDTH: copy.bandwidth} if copy.bandwidth else {}
-    with unused(host, [copy.path], copy.vm, assume_unused=True, require_detached=True):
+    with unused(host, [copy.path], copy.vm, assume_unused=True):
         domain.blockCopy(copy.target, to_xml(node), limits, flags)
 
 

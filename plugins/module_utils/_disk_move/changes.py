@@ -155,7 +155,7 @@ class MoveDisk(Change):
         self.stop(host)
         free = block_copy.free_space_text(host.require_active_pool(move.pool))
         try:
-            delete_volumes(host, [move.destination], move.vm, assume_unused=True, require_detached=True)
+            delete_volumes(host, [move.destination], move.vm, assume_unused=True)
         except ImageInUse as in_use:
             return KvmError(f"{message}; {in_use} Run the play again.")
         _update_journal(host, move.vm, move.destination)
@@ -281,11 +281,15 @@ class DeleteSourceVolume(Change):
     def difference(self) -> tuple[str, Any, Any]:
         return DeleteVolume.at(self.source).difference
 
+    @property
+    def trash(self) -> str:
+        return DeleteVolume.at(self.source).trash
+
     def apply(self, host: Hypervisor) -> None:
         """Delete the volume. Raise KvmError if it is in use: the copy may have taken hours."""
         host.refreshed.clear()
         try:
-            delete_volumes(host, [self.source], self.vm, require_detached=True)
+            DeleteVolume.at(self.source, self.vm, reason=f"the disk was moved to {self.destination}").apply(host)
         except ImageInUse as error:
             raise KvmError(
                 f"VM '{self.vm}' now uses {self.destination}, but the source volume {self.source} was not deleted: "

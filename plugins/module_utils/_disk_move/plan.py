@@ -16,17 +16,17 @@ from .._core.units import MIB, format_size
 from .._core.xml import Path
 from .._domain_xml.devices.device import DeviceSpec, name_of
 from .._domain_xml.devices.disk import Disk, format_of, source_of, target_of
-from .._storage.changes import DeleteVolume
+from .._storage.changes import AT_ONCE, DeleteVolume
 from .._storage.state import VolumeState, chain
 from .._template.library import IMAGE
 from .._vm import journal
 from .._vm.disk_backends import new_volume_directory
-from .._vm.disks import check_free_name, listed_volume, unreferenced_volumes
+from .._vm.disks import check_free_name, listed_volume, unreferenced_volumes, volume_of
 from .._vm.plan_context import PlanContext
 from .._vm.state import VmState
 from .block_copy import mirror_of
 from .changes import ClearMoveJournal, DeleteSourceVolume, Move, MoveDisk, MoveRunning, MoveStopped, UpdateDiskSource
-from .plan_context import DiskMoveContext, find_volume_of
+from .plan_context import DiskMoveContext
 from .spec import FORMATS, DiskMove, DiskMoveSpec
 
 _DRIVES = {"cdrom": "a CD-ROM drive", "floppy": "a floppy drive"}
@@ -129,7 +129,7 @@ def _volume(task: DiskTask, context: DiskMoveContext) -> VolumeState | None:
     If the disk cannot be moved, raise ValidationError if it was named, or else return None.
     """
     reason = _unsupported_reason(task.node)
-    volume = None if reason else find_volume_of(task.current_node, context)
+    volume = None if reason else volume_of(task.current_node, context)
     if volume is None and not reason:
         reason = f"is on {source_of(task.current_node)}, which is not in an active pool"
     if reason and task.move.disk:
@@ -157,7 +157,7 @@ def _plan_disk(
         else:
             abandoned = _abandoned_copy(entry, state, context, plan)
             vm = task.spec.name
-            steps += [DeleteVolume.at(volume_ref, vm, assume_unused=True) for volume_ref in abandoned]
+            steps += [DeleteVolume.at(volume_ref, vm, True, AT_ONCE) for volume_ref in abandoned]
             steps.append(ClearMoveJournal(vm, entry["volume"]))
             context.pending_deletions = [*context.pending_deletions, *abandoned]
     if _is_in_place(task, volume):
@@ -174,7 +174,7 @@ def _plan_configuration_update(
     """
     if not task.active:
         return []
-    configured = find_volume_of(task.node, context)
+    configured = volume_of(task.node, context)
     if task.live is not None and configured is not None and configured.path == volume.path:
         return []
     for entry in journal.entries_of(state.record, journal.MOVE):
@@ -213,7 +213,7 @@ def can_delete_source(
 ) -> bool:
     """Return whether the source volume may be deleted, together with its `overlays`. Otherwise, add a warning."""
     is_template = source.name.endswith(IMAGE)
-    reason = "it is the image of a template" if is_template else context.use_of(source.path, vm, overlays).reason
+    reason = "it is the image of a template" if is_template else context.use_of(source.path, vm, [vm, *overlays]).reason
     if reason:
         plan.warnings.append(f"kept source volume {_volume_ref(source)}: {reason.rstrip('.')}.")
     return not reason
@@ -266,7 +266,7 @@ def _is_attached(state: VmState, entry: Mapping[str, Any], context: DiskMoveCont
     copy = listed_volume(entry["volume"], context)
     trees = [state.config] if state.live is None else [state.config, state.live]
     disks = (node for tree in trees for node in tree.iterfind("devices/disk"))
-    volumes = [find_volume_of(node, context) for node in disks if source_of(node)]
+    volumes = [volume_of(node, context) for node in disks if source_of(node)]
     return copy is not None and any(volume is not None and volume.path == copy.path for volume in volumes)
 
 
@@ -350,7 +350,7 @@ def _obsolete_entries(state: VmState, context: DiskMoveContext) -> list[Change]:
     if not entries:
         return []
     trees = [state.config] if state.live is None else [state.config, state.live]
-    volumes = (find_volume_of(node, context) for tree in trees for node in Disk.nodes(tree) if source_of(node))
+    volumes = (volume_of(node, context) for tree in trees for node in Disk.nodes(tree) if source_of(node))
     in_use = {_volume_ref(volume) for volume in volumes if volume is not None}
     obsolete = [entry for entry in entries if not in_use & {entry["source"], entry["volume"]}]
     return [ClearMoveJournal(state.name, entry["volume"]) for entry in obsolete]

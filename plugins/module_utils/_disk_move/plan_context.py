@@ -5,27 +5,14 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from .._domain_xml.devices.disk import format_of, image_location, source_at
-from .._storage.formats import is_here, read_as
+from .._storage.formats import is_here
 from .._vm import plan_context
 from .._vm.changes import require_domain
-from .._vm.disks import volume_of
 
 if TYPE_CHECKING:
     from .._core.hypervisor import Hypervisor
-    from .._storage.state import VolumeState
-
-
-def find_volume_of(node: Any, context: plan_context.PlanContext) -> VolumeState | None:
-    """Return the volume of a disk under any spelling of its path, or None if it is in no active pool."""
-    volume = volume_of(node, context)
-    if volume or "path" not in image_location(node):
-        return volume
-    image = context.image_of(node.find("source"))
-    same = (other for other in context.all_volumes() if context.image_of(source_at(other.path)[1]) == image)
-    return next((read_as(other, format_of(node) or "raw") for other in same), None)
 
 
 class DiskMoveContext(plan_context.PlanContext):

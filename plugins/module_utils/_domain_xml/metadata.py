@@ -39,9 +39,12 @@ class JournalEntry(Element):
     tag = _q("volume")
     operation = Text("./@operation")
     volume = Text("./@name")
-    # Only for disk moves and migrations: the volume that the disk is copied from, and whether to keep it.
+    # Only for disk moves and migrations: the volume that the disk is copied from, and whether to keep it. For
+    # snapshots, `keep` is false if the volume is not an image of a disk.
     source = Text("./@source")
     keep = Boolean("./@keep")
+    # Only for deletions: the ID of the entry in the trash.
+    trash = Text("./@trash")
     # Only while the VM is reverted to a snapshot: whether it is started afterwards.
     running = Boolean("./@running")
 

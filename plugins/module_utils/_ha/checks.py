@@ -16,6 +16,7 @@ from typing import Any
 from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.xml import parse_xml, to_xml
+from .._storage.identity import path_of
 from .._storage.image_links import Link, links_of
 from .._storage.image_names import read_mounts, shared_name
 from .._storage.named_images import named_images
@@ -84,7 +85,7 @@ def move_problems(
 def device_problems(host: Hypervisor, xml: Any) -> Iterator[str]:
     """Check that a domain needs nothing that only this host has."""
     yield from (problem for xpath, problem in _UNSUPPORTED.items() if xml.xpath(xpath))
-    images = {Link(disk.image, disk.format) for disk in named_images(xml).disks}
+    images = {Link(path_of(host, disk.image) or str(disk.image), disk.format) for disk in named_images(xml).disks}
     pending = list(images)
     while pending:
         image = pending.pop()

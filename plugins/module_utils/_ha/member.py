@@ -6,15 +6,14 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Mapping
 from pathlib import Path
 
 from .._core.dataclass import dataclass
 from .._core.errors import KvmError, NotFoundError
 from .._core.hypervisor import Hypervisor
+from .._libvirt.cluster_records import read_membership
 
-MEMBER_FILE = "/etc/kvmops-ha.json"
 AGENT = "/usr/lib/ocf/resource.d/kvmops/VirtualDomain"
 
 
@@ -37,10 +36,8 @@ class Member:
 
 def read_member(host: Hypervisor) -> Member | None:
     """Return the membership, or None if the hypervisor is in no cluster, or on another machine."""
-    if not (os.path.exists(MEMBER_FILE) and host.is_local) or "/session" in host.uri:
-        return None
-    values = json.loads(Path(MEMBER_FILE).read_bytes())
-    return Member(values["node"], values["directory"], values["peers"])
+    values = read_membership(host)
+    return None if values is None else Member(values["node"], values["directory"], values["peers"])
 
 
 def not_a_member(host: Hypervisor) -> NotFoundError:

@@ -18,7 +18,7 @@ from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.local_addresses import local_addresses
 from .._core.plan import Change
-from .._ha.member import MEMBER_FILE
+from .._libvirt.cluster_records import MEMBER_FILE
 from .._system.commands import RunCommands, activated, read_units
 from .._system.files import deleted_files, managed_file, read_text
 from .._system.names import port_range, resolve

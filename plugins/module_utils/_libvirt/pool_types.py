@@ -15,6 +15,9 @@ NO_OVERWRITE = 4  # VIR_STORAGE_POOL_BUILD_NO_OVERWRITE
 # Formats that are detected automatically.
 AUTO_FORMATS = ("auto", "unknown")
 
+# Types of pools whose volumes are files in a directory.
+DIRECTORIES = ("dir", "fs", "netfs")
+
 
 @dataclass(frozen=True)
 class PoolType:

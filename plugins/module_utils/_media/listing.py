@@ -17,7 +17,7 @@ from .._core.libs import libvirt
 from .._core.xml import parse_xml
 from .._image.image_ref import public_url
 from .._osinfo.media import OsMedium, identify_medium
-from .._storage.state import VolumeState, active_pools, default_if_stopped, parse_volume, refresh
+from .._storage.state import VolumeState, active_pools, default_if_stopped, listed_volumes, parse_volume, refresh
 from .iso9660 import IsoImage
 from .readers import Medium, at_path, at_url, in_volume
 
@@ -64,8 +64,7 @@ def _of_pools(host: Hypervisor, names: Sequence[str] | None, warnings: list[str]
 
 def _of_pool(host: Hypervisor, pool: Any, warnings: list[str]) -> Iterator[Medium]:
     default_if_stopped(partial(refresh, pool), None)
-    volumes: list[Any] = default_if_stopped(pool.listAllVolumes, [])
-    for volume in volumes:
+    for volume in listed_volumes(pool):
         medium = _medium_or_warning(host, pool.name(), volume, warnings)
         if medium:
             yield medium

@@ -132,7 +132,7 @@ class Migrate(Change):
         listed = journal.volumes_of(here.state.record, journal.MIGRATE)
         volumes = [volume for volume in listed if _was_created(there, volume)]
         try:
-            delete_volumes(there, volumes, vm, assume_unused=True, require_detached=True)
+            delete_volumes(there, volumes, vm, assume_unused=True)
         except ImageInUse as in_use:
             raise KvmError(f"{message}; {in_use} Run the task again.") from in_use
         clear_record(host, vm)

@@ -14,10 +14,11 @@ from .._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from .._core.libs import libvirt
 from .._core.plan import Change, PlanEntry
 from .._core.wait import wait_for
-from .._storage.changes import DeleteVolume
-from .._storage.gate import delete_volumes, undefine_domain
+from .._storage.changes import DeleteVolumes
+from .._storage.gate import undefine_domain
+from .._storage.trash import VOLUME, Deletion
 from .._vm.changes import SetMetadata
-from .._vm.disks import listed_volume
+from .._vm.disks import is_generated, listed_volume
 from .._vm.plan_context import PlanContext
 from .files import delete_variables, is_on_shared_storage
 from .images import variable_files
@@ -43,7 +44,15 @@ class CompleteMigration(Change):
 
     def lines(self) -> Sequence[PlanEntry]:
         """Return the deleted volumes. The definition is part of the migration."""
-        return [entry for volume in self.volumes for entry in DeleteVolume.at(volume).lines()]
+        return [entry for deletion in self._deletions() for entry in deletion.lines()]
+
+    def _deletions(self) -> list[DeleteVolumes]:
+        vm = self.spec.name
+        generated = tuple(volume for volume in self.volumes if is_generated(vm, volume))
+        disks = tuple(volume for volume in self.volumes if volume not in generated)
+        reason = f"the VM was migrated to {self.spec.host} with a copy of it"
+        deletion = Deletion(VOLUME, disks[0].partition("/")[2], reason, vm) if disks else None
+        return [DeleteVolumes(disks, vm, deletion=deletion), DeleteVolumes(generated, vm)]
 
     def apply(self, host: Hypervisor) -> None:
         """Remove the VM from this host. Raise KvmError if it does not exist on the destination."""
@@ -54,7 +63,8 @@ class CompleteMigration(Change):
         if left is not None:
             _remove(host, vm, left, arrived)
         host.refreshed.clear()
-        delete_volumes(host, self.volumes, vm, require_detached=True)
+        for deletion in self._deletions():
+            deletion.apply(host)
         if arrived.state.live is not None:
             delete_variables(host, vm, arrived.state.live)
         if arrived.state.record.get("migration", {}).get("running") and not arrived.is_active:

@@ -11,7 +11,6 @@ from typing import Any
 
 from .._core.hypervisor import Hypervisor
 from .._core.units import MIB, format_size
-from .._disk_move.plan_context import find_volume_of
 from .._domain_xml.devices.disk import image_location, source_of
 from .._libvirt.streams import sha256_of_volume
 from .._pool.shared_check import is_shared_with
@@ -19,7 +18,7 @@ from .._storage.formats import confirmed_format
 from .._storage.image_names import read_mounts, shared_name
 from .._storage.state import Backing, VolumeState
 from .._template.library import all_templates
-from .._vm.disks import listed_volume
+from .._vm.disks import listed_volume, volume_of
 from .._vm.plan_context import PlanContext
 from .copies import DiskCopy, DiskPlan, with_same_mode
 from .files import has_file
@@ -85,7 +84,7 @@ class DiskPlanner:
     def _volume(self, image: Image) -> VolumeState | None:
         location = image_location(image.node)
         if image.kind == DISK or "path" in location:
-            return find_volume_of(image.node, self._here) if location else None
+            return volume_of(image.node, self._here) if location else None
         volume = listed_volume(f"{location['pool']}/{location['volume']}", self._here)
         return confirmed_format(self._host, volume) if volume else None
 

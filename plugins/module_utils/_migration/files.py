@@ -80,4 +80,4 @@ def delete_variables(host: Hypervisor, vm: str, domain: _Element) -> None:
         is_left = os.path.exists(path) and not is_on_shared_storage(host, path)
         if is_left and not image_use(host).pool_at(os.path.dirname(os.path.realpath(path))):
             with _pool_for(host, path) as pool, suppress(ImageInUse):
-                delete_volumes(host, [f"{pool}/{os.path.basename(path)}"], vm, require_detached=True)
+                delete_volumes(host, [f"{pool}/{os.path.basename(path)}"], vm)

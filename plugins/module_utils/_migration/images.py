@@ -11,11 +11,10 @@ from typing import TYPE_CHECKING
 from .._core.dataclass import dataclass
 from .._core.libs import etree
 from .._core.xml import parse_xml, remove_all, to_xml
-from .._disk_move.plan_context import find_volume_of
 from .._domain_xml.devices.disk import source_of, target_of
 from .._domain_xml.ignition import ignition_volume
 from .._storage.state import VolumeState
-from .._vm.disks import seed_volume
+from .._vm.disks import seed_volume, volume_of
 from .._vm.install.status import volumes_of
 from .._vm.plan_context import PlanContext
 from .._vm.state import VmState
@@ -78,7 +77,7 @@ def backing_volumes(volume: VolumeState, context: PlanContext) -> Iterator[Volum
     """Yield the backing chain of a volume, as far as it is in active pools."""
     seen = {volume.path}
     while volume.backing:
-        found = find_volume_of(file_disk(volume.backing.path, volume.backing.format), context)
+        found = volume_of(file_disk(volume.backing.path, volume.backing.format), context)
         if found is None or found.path in seen:
             return
         seen.add(found.path)

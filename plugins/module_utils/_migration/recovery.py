@@ -195,5 +195,5 @@ class CleanUpDestination(Change):
                 )
             undefine_domain(there, left.domain)
         there.refreshed.clear()
-        delete_volumes(there, self.volumes, self.vm, assume_unused=True, require_detached=True)
+        delete_volumes(there, self.volumes, self.vm, assume_unused=True)
         clear_record(host, self.vm)

@@ -19,13 +19,14 @@ from .._core.errors import KvmError
 from .._core.hypervisor import Hypervisor, libvirt_errors
 from .._core.libs import etree, libvirt
 from .._core.xml import parse_xml, to_xml
+from .._libvirt.pool_types import DIRECTORIES
 from .._libvirt.qemu_user import qemu_user
 from .._libvirt.streams import download_bytes
 from .._storage.changes import volume_xml
 from .._storage.gate import create_volume, delete_volumes, fill_volume
 from .._storage.markers import MARKER_BYTES, PROBE
-from .._storage.pool_files import DIRECTORIES
 from .._storage.state import active_pools, refresh
+from .._storage.trash import TRASH
 
 # Older probes, in seconds, were left by interrupted runs.
 _STALE_AFTER = 600
@@ -120,7 +121,7 @@ def _definition(pool: Any) -> dict[str, str]:
 
 def _volumes(pool: Any) -> list[str]:
     refresh(pool)
-    return sorted(name for name in pool.listVolumes() if not PROBE.fullmatch(name))
+    return sorted(name for name in pool.listVolumes() if name != TRASH and not PROBE.fullmatch(name))
 
 
 def _error(host: Hypervisor, pool: Any, probe: Probe, timeout: float) -> str:

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import Any
 
 from .._core.dataclass import dataclass
@@ -19,21 +19,30 @@ from .._vm import journal
 from .._vm.changes import write_metadata
 from .._vm.snapshots import Snapshot, read_snapshots, redefine
 from .._vm.state import config_of, require_domain
+from .state import VmImages
 
 _METADATA_ONLY = 2  # VIR_DOMAIN_SNAPSHOT_DELETE_METADATA_ONLY
 
 
 def update_journal(
-    domain: Any, added: Sequence[str] = (), removed: Sequence[str] = (), running: bool | None = None
+    domain: Any,
+    added: Sequence[str] = (),
+    removed: Sequence[str] = (),
+    files: Collection[str] = (),
+    running: bool | None = None,
 ) -> None:
     """Add volumes ("pool/name") of snapshots to the journal of a VM, or remove them.
 
-    While the VM is reverted, `running` tells whether it is started afterwards.
+    `files` are the added volumes that are not images of a disk. While the VM is reverted, `running` tells whether it is
+    started afterwards.
     """
     entries = read_metadata(config_of(domain)).get("journal") or ()
     changed = {(journal.SNAPSHOT, volume) for volume in (*added, *removed)}
     others = [entry for entry in entries if (entry["operation"], entry["volume"]) not in changed]
-    new = [{"operation": journal.SNAPSHOT, "volume": volume, "running": running} for volume in added]
+    new = [
+        {"operation": journal.SNAPSHOT, "volume": volume, "keep": volume not in files, "running": running}
+        for volume in dict.fromkeys(added)
+    ]
     live = [LIVE] if domain.isActive() else []
     write_metadata(domain, {"journal": [*others, *new] or None}, *live, CONFIG)
 
@@ -42,12 +51,18 @@ def update_journal(
 class DeleteSnapshots(Change):
     """Delete snapshots. Another change removes the images that they no longer need.
 
-    `volumes` ("pool/name") are these images.
+    `volumes` ("pool/name") are these images, and `files` those of them with memory or firmware state.
     """
 
     vm: str
     names: tuple[str, ...]
     volumes: tuple[str, ...]
+    files: tuple[str, ...] = ()
+
+    @classmethod
+    def planned(cls, vm: str, names: Sequence[str], images: VmImages) -> DeleteSnapshots:
+        """Return the change for the images of a VM without these snapshots."""
+        return cls(vm, tuple(names), tuple(images.unneeded()), tuple(images.volume_refs(images.files)))
 
     @property
     def summary(self) -> str:
@@ -61,7 +76,7 @@ class DeleteSnapshots(Change):
         domain = require_domain(host, self.vm)
         record_formats(host, config_of(domain))
         if self.volumes:
-            update_journal(domain, added=self.volumes)
+            update_journal(domain, added=self.volumes, files=self.files)
         for name in reversed(self.names):
             snapshots = {snapshot.name: snapshot for snapshot in read_snapshots(domain)}
             if snapshots[name].is_external:

@@ -23,16 +23,22 @@ class Step:
     base: str = ""
 
 
-def cleanup_steps(backing: Mapping[str, str], own: Collection[str], needed: Collection[str]) -> list[Step]:
+def cleanup_steps(
+    backing: Mapping[str, str],
+    own: Collection[str],
+    needed: Collection[str],
+    fixed: Collection[str] = (),
+) -> list[Step]:
     """Return the steps that remove all images of a VM that are not needed.
 
     `backing` maps each image of the host to its backing image. `own` are the images that belong to the VM only, and
-    `needed` those of them that it uses, or that are the content of a snapshot.
+    `needed` those of them that it uses, or that are the content of a snapshot. The `fixed` ones are neither deleted
+    nor merged into another image.
     """
     links, images, kept = dict(backing), set(own), set(needed)
     steps: list[Step] = []
     while True:
-        step = _next_step(links, images, kept)
+        step = _next_step(links, images, kept, fixed)
         if step is None:
             return steps
         steps.append(step)
@@ -45,14 +51,16 @@ def cleanup_steps(backing: Mapping[str, str], own: Collection[str], needed: Coll
             kept.add(step.base)
 
 
-def _next_step(links: Mapping[str, str], images: Collection[str], kept: Collection[str]) -> Step | None:
+def _next_step(
+    links: Mapping[str, str], images: Collection[str], kept: Collection[str], fixed: Collection[str]
+) -> Step | None:
     """Return the first possible step. Lower images are merged first, so that no data is copied twice."""
     unneeded = sorted(set(images) - set(kept), key=lambda image: (len(list(chain(image, links))), image))
     based = {image: [upper for upper, lower in links.items() if lower == image] for image in unneeded}
     for image in unneeded:
-        if not based[image]:
+        if not based[image] and image not in fixed:
             return Step(image)
     for image in unneeded:
-        if len(based[image]) == 1 and based[image][0] in images:
+        if len(based[image]) == 1 and based[image][0] in images and based[image][0] not in fixed:
             return Step(based[image][0], image)
     return None

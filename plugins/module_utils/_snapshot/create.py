@@ -9,11 +9,10 @@ them, see cleanup.py.
 
 from __future__ import annotations
 
-import io
-import tarfile
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from copy import deepcopy
 from typing import Any
 
 from .._core.dataclass import dataclass
@@ -22,33 +21,21 @@ from .._core.hypervisor import Hypervisor, from_libvirt_error
 from .._core.libs import etree, libvirt
 from .._core.plan import Change
 from .._core.xml import parse_xml, to_xml
-from .._storage.changes import volume_xml
+from .._domain_xml.devices.disk import target_of, written_disks
 from .._storage.formats import record_format, record_formats
-from .._storage.gate import create_volume, fill_volume
+from .._storage.identity import Identities
+from .._vm.snapshots import redefine
 from .._vm.state import config_of, require_domain
 from .._vm.state_files import read_state_files
 from .changes import DeleteSnapshots, update_journal
 from .freeze import frozen
+from .layers import add_overlay, overlay_source
 from .merge import CleanUpImages, pool_lock
+from .overlays import Overlay
 from .state import VmWithSnapshots
+from .state_archive import write_state
 
 _RUNNING = 1  # VIR_DOMAIN_RUNNING
-
-
-@dataclass(frozen=True)
-class Overlay:
-    """A new image for the changes of a disk after a snapshot. `base` ("pool/name") is the image that it is based on."""
-
-    target: str
-    pool: str
-    name: str
-    path: str
-    base: str
-
-    @property
-    def volume(self) -> str:
-        """Return the volume as "pool/name"."""
-        return f"{self.pool}/{self.name}"
 
 
 @dataclass(frozen=True)
@@ -87,11 +74,12 @@ class CreateSnapshot(Change):
         """Create the snapshot. If this fails, the VM is not changed."""
         domain = require_domain(host, self.vm)
         record_formats(host, config_of(domain))
-        volumes = [overlay.volume for overlay in self.overlays] + [ref for ref in (self.memory, self.state) if ref]
+        files = [ref for ref in (self.memory, self.state) if ref]
+        volumes = [*(overlay.volume for overlay in self.overlays), *files]
         # If libvirt is killed, the VM may already use the new images, and the next run merges them.
         listed = [*volumes, *(overlay.base for overlay in self.overlays)]
         if listed:
-            update_journal(domain, added=listed)
+            update_journal(domain, added=listed, files=files)
         try:
             pause = self._create(host, domain)
         except (KvmError, libvirt.libvirtError) as error:
@@ -123,15 +111,48 @@ class CreateSnapshot(Change):
 
     def _create_files(self, host: Hypervisor, domain: Any) -> None:
         if self.state:
-            _write_state(host, self.state, read_state_files(parse_xml(domain.XMLDesc(0))))
+            write_state(host, self.state, read_state_files(parse_xml(domain.XMLDesc(0))))
+        if self.external and not self.with_memory and not domain.isActive():
+            self._create_stopped(host, domain)
+            return
         flags = libvirt.VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC
         if self.external and not self.with_memory:
             flags |= libvirt.VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY
         elif self.external:
             flags |= libvirt.VIR_DOMAIN_SNAPSHOT_CREATE_LIVE
-        domain.snapshotCreateXML(self._xml(), flags)
+        domain.snapshotCreateXML(to_xml(self._xml(parse_xml(domain.XMLDesc(0)))), flags)
+        # libvirt does not change a disk of the configuration that names the image in another way.
+        self._configure_overlays(host, config_of(domain))
 
-    def _xml(self) -> str:
+    def _create_stopped(self, host: Hypervisor, domain: Any) -> None:
+        """Create the overlays, and define the snapshot. libvirt would neither encrypt them nor accept all paths."""
+        config = config_of(domain)
+        snapshot = self._xml(config)
+        for tag, text in (("state", "shutoff"), ("creationTime", str(int(time.time())))):
+            etree.SubElement(snapshot, tag).text = text
+        if domain.hasCurrentSnapshot():
+            etree.SubElement(etree.SubElement(snapshot, "parent"), "name").text = domain.snapshotCurrent().getName()
+        snapshot.append(deepcopy(config))
+        for overlay in self.overlays:
+            overlay.create(host)
+        if self._configure_overlays(host, config) < len(self.overlays):
+            raise KvmError(f"VM '{self.vm}' was changed by another process during this run; run the play again.")
+        if domain.isActive():
+            raise KvmError(f"VM '{self.vm}' was started by another process during this run; run the play again.")
+        redefine(domain, snapshot, is_current=True)
+
+    def _configure_overlays(self, host: Hypervisor, config: Any) -> int:
+        """Give the disks in the configuration their overlays. Return the number of disks that had none yet."""
+        image_of = Identities(host).of
+        paths = {image_of(overlay.backing.path): overlay.path for overlay in self.overlays}
+        disks = [disk for disk in written_disks(config) if image_of(disk) in paths]
+        for disk in disks:
+            add_overlay(disk, paths[image_of(disk)])
+        if disks:
+            host.connection.defineXML(to_xml(config))
+        return len(disks)
+
+    def _xml(self, domain: Any) -> Any:
         snapshot = etree.Element("domainsnapshot")
         etree.SubElement(snapshot, "name").text = self.name
         if self.description:
@@ -141,20 +162,23 @@ class CreateSnapshot(Change):
         disks = etree.SubElement(snapshot, "disks")
         for target in self.excluded:
             etree.SubElement(disks, "disk", name=target, snapshot="no")
+        current = {target_of(disk): disk for disk in written_disks(domain)}
         for overlay in self.overlays:
+            if overlay.target not in current:
+                raise KvmError(f"VM '{self.vm}' was changed by another process during this run; run the play again.")
             disk = etree.SubElement(disks, "disk", name=overlay.target, snapshot="external", type="file")
             etree.SubElement(disk, "driver", type="qcow2")
-            etree.SubElement(disk, "source", file=overlay.path)
-        return to_xml(snapshot)
+            disk.append(overlay_source(current[overlay.target], overlay.path))
+        return snapshot
 
     def _undo(self, host: Hypervisor, volumes: Sequence[str]) -> None:
         """Remove what a failed run has created. If a guest was thawed too early, that includes the snapshot."""
         with pool_lock(host):
             host.refreshed.clear()
             vm = VmWithSnapshots(host, require_domain(host, self.vm))
-            unneeded = vm.images(without=[self.name]).unneeded([])
+            deletion = DeleteSnapshots.planned(self.vm, [self.name], vm.images(without=[self.name]))
         if vm.snapshot(self.name) is not None:
-            DeleteSnapshots(self.vm, (self.name,), tuple(unneeded)).apply(host)
+            deletion.apply(host)
         if volumes:
             CleanUpImages(self.vm).apply(host)
 
@@ -179,16 +203,3 @@ def _paused(domain: Any) -> Iterator[None]:
         yield
     finally:
         domain.resume()
-
-
-def _write_state(host: Hypervisor, volume_ref: str, contents: Mapping[str, bytes]) -> None:
-    """Write the files with the firmware variables and the TPM state to a new volume, as a tar archive."""
-    archive = io.BytesIO()
-    with tarfile.open(fileobj=archive, mode="w") as tar:
-        for path, content in contents.items():
-            member = tarfile.TarInfo(path)
-            member.size = len(content)
-            tar.addfile(member, io.BytesIO(content))
-    pool, _slash, name = volume_ref.partition("/")
-    data = archive.getvalue()
-    fill_volume(host, create_volume(host, pool, volume_xml(name, len(data), "raw", mode="0600")), data)

@@ -18,16 +18,21 @@ from .._core.hypervisor import Hypervisor
 from .._core.libs import libvirt
 from .._core.plan import Change, PlanEntry
 from .._core.wait import wait_for
-from .._core.xml import remove_element, to_xml
-from .._disk_move.block_copy import live_disk, mirror_of
-from .._domain_xml.devices.disk import set_disk_source, source_of, target_of
-from .._storage.gate import delete_volumes, unused
+from .._core.xml import to_xml
+from .._disk_move.block_copy import live_disk
+from .._domain_xml.devices.disk import target_of
+from .._storage.gate import committing, delete_volumes, rebase_merged, trash_volumes
+from .._storage.in_use import read_image_use
+from .._storage.state import Backing
+from .._storage.trash import VOLUME, Deletion
 from .._vm import journal
 from .._vm.snapshots import redefine
 from .._vm.state import config_of, require_domain
 from .changes import update_journal
 from .cleanup import Step
-from .state import VmImages, VmWithSnapshots, chain_of
+from .layers import layers_of, remove_layer
+from .obstacles import possible_steps
+from .state import VmImages, VmWithSnapshots
 from .unrecorded import record_images
 
 _MERGE_SECONDS = 24 * 3600
@@ -40,6 +45,8 @@ class CleanUpImages(Change):
 
     vm: str
     steps: tuple[Step, ...] = ()
+    # For the records in the trash.
+    reason: str = "no snapshot needed it any more"
 
     @property
     def summary(self) -> str:
@@ -53,6 +60,7 @@ class CleanUpImages(Change):
                 f"volume {step.image}",
                 "present",
                 None,
+                trash="" if step.base else step.image.partition("/")[0],
             )
             for step in self.steps
         ]
@@ -60,25 +68,41 @@ class CleanUpImages(Change):
     def apply(self, host: Hypervisor) -> None:
         """Remove one image after the other, and keep those in the journal that cannot be removed yet."""
         domain = require_domain(host, self.vm)
-        record_images(host, VmWithSnapshots(host, domain))
+        record_images(host, _read(host, domain))
         while True:
-            with pool_lock(host):
-                host.refreshed.clear()
-                vm = VmWithSnapshots(host, domain)
-                images = vm.images()
-            steps = images.steps()
+            vm = _read(host, domain)
+            images = vm.images()
+            steps = possible_steps(vm, images, read_image_use(host), vm.state.active)[0] if images.unneeded() else []
             if not steps:
                 break
-            volume = images.volume_ref(steps[0].image)
-            if steps[0].base:
-                # After the merge, neither the VM nor a snapshot refers to the image.
-                update_journal(domain, added=[volume])
-                _merge(host, vm, images, steps[0])
-            with pool_lock(host):
-                # The definition of a snapshot still names the image that was created for it.
-                delete_volumes(host, [volume], self.vm)
-        listed, left = journal.volumes_of(vm.state.record, journal.SNAPSHOT), images.unneeded([])
-        update_journal(domain, added=left, removed=[volume for volume in listed if volume not in left])
+            self._remove(host, vm, images, steps[0])
+        listed, left = journal.volumes_of(vm.state.record, journal.SNAPSHOT), images.unneeded()
+        removed = [volume for volume in listed if volume not in left]
+        update_journal(domain, left, removed, images.volume_refs(images.files))
+
+    def _remove(self, host: Hypervisor, vm: VmWithSnapshots, images: VmImages, step: Step) -> None:
+        volume, volume_ref = images.volumes[step.image], images.volume_ref(step.image)
+        if step.base:
+            # After the merge, neither the VM nor a snapshot refers to the image.
+            update_journal(vm.domain, added=[volume_ref])
+            _merge(host, vm, images, step)
+        is_file = step.image in images.files
+        if volume.backing and not is_file:
+            _remove_from_definitions(host, vm, step.image, volume.backing)
+        with pool_lock(host):
+            if step.base or is_file or volume.path in host.created:
+                delete_volumes(host, [volume_ref], self.vm, assume_unused=is_file)
+            else:
+                trash_volumes(host, [volume_ref], Deletion(VOLUME, volume.name, self.reason, self.vm))
+
+
+def _read(host: Hypervisor, domain: Any) -> VmWithSnapshots:
+    """Return a VM with the current volumes of its host."""
+    with pool_lock(host):
+        host.refreshed.clear()
+        vm = VmWithSnapshots(host, domain)
+        vm.images()
+    return vm
 
 
 def pool_lock(host: Hypervisor) -> Lock:
@@ -88,73 +112,71 @@ def pool_lock(host: Hypervisor) -> Lock:
 
 
 def _merge(host: Hypervisor, vm: VmWithSnapshots, images: VmImages, step: Step) -> None:
-    """Write the content of an image to its backing image, and use that one instead."""
+    """Write the content of an image to its backing image, and base the images above it on that one."""
     disks = [] if vm.state.live is None else vm.state.live.findall("devices/disk")
-    disk = next((node for node in disks if step.image in chain_of(node)), None)
+    disk = next((node for node in disks if step.image in vm.chain_of(node)), None)
     if disk is not None:
-        _commit_open(host, vm, images, step, target_of(disk), source_of(disk) == step.image)
+        _commit_open(host, vm, step, disk)
     # The guest cannot change the header of the upper image.
-    backing = images.volumes[step.image].backing
-    base_format, open_images = backing.format if backing else "raw", [] if disk is None else chain_of(disk)
-    with unused(host, [step.base], vm.state.name, images.volume_refs(images.own)):
-        if disk is None:
-            host.run(["qemu-img", "commit", "-q", "-d", "-f", "qcow2", step.image])
-        for image, lower in images.backing.items():
-            if lower == step.image and image not in open_images:
-                host.run(["qemu-img", "rebase", "-q", "-u", "-f", "qcow2", "-b", step.base, "-F", base_format, image])
-    replace_image(host, vm, step.image, step.base, base_format)
+    top = images.volumes[step.image]
+    base, base_format = images.volumes[step.base].path, top.backing.format if top.backing else "raw"
+    open_images = [] if disk is None else vm.chain_of(disk)
+    closed = [image for image, lower in images.backing.items() if lower == step.image and image not in open_images]
+    if disk is None:
+        with committing(host, vm.state.name, top.path, base):
+            host.run(["qemu-img", "commit", "-q", "-d", "-f", "qcow2", top.path])
+    for image in closed:
+        rebase_merged(host, images.volumes[image].path, Backing(base, base_format))
 
 
-def _commit_open(
-    host: Hypervisor, vm: VmWithSnapshots, images: VmImages, step: Step, target: str, is_active: bool
-) -> None:
-    """Merge an image of a running VM (virDomainBlockCommit). `is_active` is set if the guest writes to it."""
-    domain = vm.domain
+def _commit_open(host: Hypervisor, vm: VmWithSnapshots, step: Step, disk: Any) -> None:
+    """Merge an image of a disk of a running VM (virDomainBlockCommit)."""
+    domain, target, is_active = vm.domain, target_of(disk), vm.image_of(disk) == step.image
     job = domain.blockJobInfo(target)
     if job:
         if job["type"] not in _COMMITS:
             raise KvmError(f"VM '{domain.name()}' has another block job on disk {target}; wait until it has ended.")
         # An interrupted run has started it. QEMU keeps the upper image.
         domain.blockJobAbort(target, 0)
+    # libvirt compares paths as text.
+    names = {vm.image_of(layer): f"{target}[{layer.get('index')}]" for layer in layers_of(disk)[1:]}
+    if step.base not in names:
+        raise KvmError(f"VM '{domain.name()}': disk {target} does not use {step.base}; restart the VM, and run again.")
     flags = libvirt.VIR_DOMAIN_BLOCK_COMMIT_ACTIVE if is_active else 0
-    with unused(host, [step.base], vm.state.name, images.volume_refs(images.own)):
-        domain.blockCommit(target, step.base, None if is_active else step.image, 0, flags)
-
-    def is_complete() -> bool:
-        disk = live_disk(domain, target)
-        if disk is None:
-            raise KvmError(f"VM '{domain.name()}' was stopped while its images were merged; run the task again.")
-        if not is_active:
-            return not domain.blockJobInfo(target)
-        return mirror_of(disk) == step.base and disk.find("mirror").get("ready") == "yes"
-
-    wait_for(is_complete, _MERGE_SECONDS, f"VM '{domain.name()}': disk {target} was not merged")
-    if is_active:
+    with committing(host, vm.state.name, step.image, step.base):
+        domain.blockCommit(target, names[step.base], None if is_active else names[step.image], 0, flags)
+    wait_for(lambda: _has_copied(domain, target), _MERGE_SECONDS, f"VM '{domain.name()}': disk {target} was not merged")
+    if is_active and domain.blockJobInfo(target):
         domain.blockJobAbort(target, libvirt.VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT)
+    current = live_disk(domain, target)
+    if current is None or step.image in vm.chain_of(current):
+        raise KvmError(
+            f"VM '{domain.name()}': disk {target} was not merged; check the free space of its pool and the log of its "
+            "QEMU process, and run the task again."
+        )
+
+
+def _has_copied(domain: Any, target: str) -> bool:
+    """Return whether a commit has ended, or only waits for the switch to the backing image."""
     disk = live_disk(domain, target)
-    if disk is None or step.image in chain_of(disk):
-        raise KvmError(f"VM '{domain.name()}': disk {target} was not merged; see the log of its QEMU process.")
+    if disk is None:
+        raise KvmError(f"VM '{domain.name()}' was stopped while its images were merged; run the task again.")
+    return disk.find("mirror[@ready='yes']") is not None or not domain.blockJobInfo(target)
 
 
-def replace_image(host: Hypervisor, vm: VmWithSnapshots, path: str, new_path: str, new_format: str) -> None:
-    """Use another image in the configuration of a VM, and in its snapshots."""
+def _remove_from_definitions(host: Hypervisor, vm: VmWithSnapshots, image: str, backing: Backing) -> None:
+    """Use the backing image instead of an image, in the configuration of a VM and in its snapshots."""
+
+    def remove_in(tree: Any) -> bool:
+        disks = tree.xpath("devices/disk | */devices/disk")
+        layers = [layer for disk in disks for layer in layers_of(disk) if vm.image_of(layer) == image]
+        for layer in layers:
+            remove_layer(layer, backing.path, backing.format)
+        return bool(layers)
+
     config = config_of(vm.domain)
-    if _replace_in(config, path, new_path, new_format):
+    if remove_in(config):
         host.connection.defineXML(to_xml(config))
     for snapshot in vm.snapshots:
-        if _replace_in(snapshot.xml, path, new_path, new_format):
+        if remove_in(snapshot.xml):
             redefine(vm.domain, snapshot.xml, snapshot.is_current)
-
-
-def _replace_in(tree: Any, path: str, new_path: str, new_format: str) -> bool:
-    """Replace an image of all disks in an XML. Return whether it has changed."""
-    changed = False
-    for disk in tree.iter("disk"):
-        if path in chain_of(disk):
-            if source_of(disk) == path:
-                set_disk_source(disk, new_path, new_format, "file")
-            for backing in disk.findall("backingStore"):
-                # libvirt reads the backing chain from the images.
-                remove_element(backing)
-            changed = True
-    return changed

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
@@ -14,17 +15,21 @@ from .._core.errors import NotFoundError, ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Change, Plan
 from .._domain_xml.devices.disk import Disk, format_of, source_of, target_of, written_disks
-from .._storage.state import Backing, VolumeState
+from .._storage.in_use import image_use
+from .._storage.state import VolumeState
 from .._vm import journal
 from .._vm.disks import volume_of
 from .._vm.plan_context import PlanContext
-from .._vm.snapshots import STATE_SUFFIX, Snapshot
+from .._vm.snapshots import MEMORY_SUFFIX, STATE_SUFFIX
+from .._vm.state_files import has_state_files
 from .changes import DeleteSnapshots
 from .cleanup import Step
-from .create import CreateSnapshot, Overlay
+from .create import CreateSnapshot
 from .freeze import freeze, is_frozen
 from .merge import CleanUpImages
-from .revert import RevertSnapshot
+from .obstacles import possible_steps
+from .overlays import NewVolumes
+from .plan_revert import plan_revert
 from .spec import ABSENT, FROZEN, PRESENT, REVERTED, SnapshotSpec
 from .state import VmImages, VmWithSnapshots
 
@@ -109,23 +114,38 @@ class SnapshotPlanner:
             return
         images = self._vm.images(without=names)
         if names:
-            plan.changes.append(DeleteSnapshots(self._spec.vm, tuple(names), tuple(images.unneeded([]))))
-        plan.changes += self._clean_up(images)
+            plan.changes.append(DeleteSnapshots.planned(self._spec.vm, names, images))
+            plan.warnings += self._detached(names, images)
+        plan.changes += self._clean_up(images, plan, self._vm.state.active)
 
-    def _clean_up(self, images: VmImages) -> list[Change]:
+    def _detached(self, names: Sequence[str], images: VmImages) -> list[str]:
+        """Return a warning for each overlay of these snapshots that has the latest content of a detached disk."""
+        snapshots = (snapshot for snapshot in self._vm.snapshots if snapshot.name in names)
+        overlays = {self._vm.image_of(path) for snapshot in snapshots for path in snapshot.overlays.values()}
+        return [
+            f"kept {image}, which has the latest content of the detached disk {target}; use this image to attach it."
+            for target, image in sorted(self._vm.heads())
+            if image in overlays and image not in images.own
+        ]
+
+    def _clean_up(self, images: VmImages, plan: Plan, is_open: bool) -> list[CleanUpImages]:
         """Return the change that removes unneeded images, unless nothing can be removed now."""
-        steps = images.steps()
+        steps, reasons = possible_steps(self._vm, images, image_use(self._host), is_open)
+        plan.warnings += [reason for reason in reasons if reason not in plan.warnings]
         if steps and self._vm.state.power == "saved" and self._spec.state != REVERTED:
             raise ValidationError(
                 f"VM '{self._spec.vm}' has a saved memory state, which needs its current images; start the VM, or shut "
                 "it down."
             )
-        if not steps and images.unneeded(steps) == journal.volumes_of(self._vm.state.record, journal.SNAPSHOT):
+        if not steps and images.unneeded() == journal.volumes_of(self._vm.state.record, journal.SNAPSHOT):
             return []
         named = [Step(images.volume_ref(step.image), step.base and images.volume_ref(step.base)) for step in steps]
         return [CleanUpImages(self._spec.vm, tuple(named))]
 
-    # Creation
+    def _plan_revert(self, plan: Plan) -> None:
+        revert, images = plan_revert(self._host, self._vm, self._spec.name, plan)
+        (clean_up,) = self._clean_up(images, plan, revert.start) or [CleanUpImages(revert.vm)]
+        plan.changes += [revert, replace(clean_up, reason=revert.reason)]
 
     def _creation(self) -> CreateSnapshot:
         spec, state = self._spec, self._vm.state
@@ -136,11 +156,11 @@ class SnapshotPlanner:
             raise ValidationError(f"VM '{spec.vm}' has no disks, so there is nothing to keep in a snapshot.")
         included = {target_of(node) for node, _volume in disks}
         excluded = tuple(sorted({target_of(node) for node in tree.iterfind("devices/disk")} - included))
-        overlays = tuple(self._overlay(node, volume) for node, volume in disks) if spec.external else ()
+        new = NewVolumes(self._host, self._vm)
+        overlays = tuple(new.overlay(node, volume) for node, volume in disks) if spec.external else ()
         pool = disks[0][1].pool
-        keeps_files = any(tree.find(path) is not None for path in ("os/nvram", "os[@firmware='efi']", "devices/tpm"))
         needs_memory = state.active and (spec.memory or not spec.external)
-        memory = self._free_name(pool, f"{spec.vm}.{spec.name}.memory") if needs_memory and spec.external else ""
+        memory = new.name(pool, "", MEMORY_SUFFIX) if needs_memory and spec.external else ""
         return CreateSnapshot(
             vm=spec.vm,
             name=spec.name,
@@ -150,11 +170,9 @@ class SnapshotPlanner:
             external=spec.external,
             with_memory=needs_memory,
             memory=f"{pool}/{memory}" if memory else "",
-            memory_path=f"{self._context.pool_path(pool)}/{memory}" if memory else "",
+            memory_path=new.path(pool, memory) if memory else "",
             # The memory includes them.
-            state=f"{pool}/{self._free_name(pool, spec.vm + '.' + spec.name + STATE_SUFFIX)}"
-            if keeps_files and not needs_memory
-            else "",
+            state=f"{pool}/{new.name(pool, '', STATE_SUFFIX)}" if has_state_files(tree) and not needs_memory else "",
             quiesce=spec.quiesce and state.power == "running",
             thaw_after=spec.thaw_after,
         )
@@ -199,53 +217,10 @@ class SnapshotPlanner:
                 raise ValidationError(
                     f"{label} is not qcow2, which internal snapshots require; remove 'external: false'."
                 )
-            yield node, volume
-
-    def _overlay(self, node: Any, volume: VolumeState) -> Overlay:
-        """Return the new image of a disk. Its name has the names of the VM, the disk, and the snapshot."""
-        name = self._free_name(volume.pool, f"{self._spec.vm}-{Disk.name_at(node)}.{self._spec.name}.qcow2")
-        path, base = f"{self._context.pool_path(volume.pool)}/{name}", f"{volume.pool}/{volume.name}"
-        return Overlay(target_of(node), volume.pool, name, path, base)
-
-    def _free_name(self, pool: str, name: str) -> str:
-        """Return the name of a new volume: the given one, or one with a number."""
-        stem, _dot, suffix = name.rpartition(".")
-        candidate, number = name, 2
-        while self._context.volume_exists(pool, candidate):
-            candidate, number = f"{stem}-{number}.{suffix}", number + 1
-        return candidate
-
-    # Revert
-
-    def _plan_revert(self, plan: Plan) -> None:
-        spec, state = self._spec, self._vm.state
-        snapshot = self._vm.snapshot(spec.name)
-        if snapshot is None:
-            names = ", ".join(found.name for found in self._vm.snapshots) or "none"
-            raise ValidationError(f"VM '{spec.vm}' has no snapshot '{spec.name}'; choose one of: {names}.")
-        if snapshot.is_external and set(snapshot.images) - set(snapshot.overlays):
-            raise ValidationError(
-                f"VM '{spec.vm}': snapshot '{spec.name}' does not include all disks, or mixes internal and external "
-                "ones, so the VM cannot be reverted to it; restore the disks by hand."
-            )
-        overlays = tuple(self._new_overlays(snapshot)) if snapshot.is_external else ()
-        images = self._vm.images(reverted=snapshot)
-        entries = journal.entries_of(state.record, journal.SNAPSHOT)
-        start = state.active or any(entry.get("running") for entry in entries)
-        plan.changes.append(RevertSnapshot(spec.vm, spec.name, overlays, tuple(images.unneeded([])), start))
-        if snapshot.is_external:
-            plan.changes += self._clean_up(images) or [CleanUpImages(spec.vm)]
-        for path in map(source_of, written_disks(state.config)):
-            if path in images.needed and path not in snapshot.images.values():
-                plan.warnings.append(f"{path} is not part of the snapshot; it is detached and kept.")
-
-    def _new_overlays(self, snapshot: Snapshot) -> Iterator[tuple[Overlay, int, Backing]]:
-        for node in snapshot.disks.values():
-            volume = volume_of(node, self._context)
-            if volume is None:
+            others = image_use(self._host).writers_of(volume.path) - {self._spec.vm}
+            if others:
                 raise ValidationError(
-                    f"VM '{self._spec.vm}': {source_of(node)} of snapshot '{snapshot.name}' is in no active pool; "
-                    "start its pool, or restore the file."
+                    f"{label} is also a disk of {', '.join(sorted(others))}, which would write into the snapshot; "
+                    "detach it from one of the VMs."
                 )
-            backing = Backing(volume.path, format_of(node) or "raw")
-            yield self._overlay(node, volume), volume.capacity, backing
+            yield node, volume

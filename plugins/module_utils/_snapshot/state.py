@@ -1,56 +1,61 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The images of a VM with snapshots."""
+"""The images of a VM with snapshots. All images are named by their identity, see _storage/identity.py."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field
+from functools import cached_property
+from itertools import takewhile
 from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.hypervisor import Hypervisor
-from .._domain_xml.devices.disk import format_of, source_of, target_of, written_disks
+from .._domain_xml.devices.disk import format_of, target_of, written_disks
 from .._libvirt.domain_status import status_of
-from .._storage.formats import recorded_format
-from .._storage.state import VolumeState, active_volumes, chain, find_volume
-from .._template.library import IMAGE
+from .._storage.formats import TEMPLATE_IMAGE, recorded_format
+from .._storage.identity import Identities
+from .._storage.named_images import Location
+from .._storage.state import VolumeState, active_volumes, chain
 from .._vm import journal
-from .._vm.snapshots import Snapshot, read_snapshots
+from .._vm.snapshots import MEMORY_SUFFIX, STATE_SUFFIX, Snapshot, read_snapshots
 from .._vm.state import VmState, read_domain
-from .cleanup import Step, cleanup_steps
+from .layers import layers_of
 
 
 @dataclass(frozen=True)
 class VmImages:
-    """The images of a VM, by path."""
+    """The images of a VM."""
 
-    # Images that only this VM can need, and the ones of them that must be kept.
+    # Images of the VM and of its snapshots, and the ones of them that must be kept.
     own: frozenset[str]
     needed: frozenset[str]
+    # Files with the memory or the firmware state of a snapshot.
+    files: frozenset[str]
     # Backing images of all volumes of the host.
     backing: Mapping[str, str] = field(repr=False)
     volumes: Mapping[str, VolumeState] = field(repr=False)
 
-    def steps(self) -> list[Step]:
-        """Return the steps that remove the images that are no longer needed."""
-        return cleanup_steps(self.backing, self.own, self.needed)
+    @property
+    def origins(self) -> set[str]:
+        """Return the images that the disks had before their first snapshot. No snapshot owns them."""
+        return {image for image in self.own - self.files if self.backing.get(image) not in self.own}
 
-    def unneeded(self, steps: Sequence[Step]) -> list[str]:
-        """Return the volumes that are not needed, but still exist after these steps."""
-        removed = {step.image for step in steps}
-        kept = {step.base for step in steps if step.image in self.needed}
-        return self.volume_refs(self.own - self.needed - removed - kept)
+    def unneeded(self) -> list[str]:
+        """Return the volumes that remain to be deleted, or to be merged with their overlay."""
+        released = self.origins - {self.backing.get(image) for image in self.own}
+        return self.volume_refs(self.own - self.needed - released)
 
-    def volume_ref(self, path: str) -> str:
-        """Return the volume at a path as "pool/name"."""
-        volume = self.volumes[path]
+    def volume_ref(self, image: str) -> str:
+        """Return the volume of an image as "pool/name"."""
+        volume = self.volumes[image]
         return f"{volume.pool}/{volume.name}"
 
-    def volume_refs(self, paths: Iterable[str]) -> list[str]:
-        """Return the volumes at several paths, sorted."""
-        return sorted(map(self.volume_ref, paths))
+    def volume_refs(self, images: Iterable[str]) -> list[str]:
+        """Return the volumes of several images, sorted."""
+        return sorted(map(self.volume_ref, images))
 
 
 class VmWithSnapshots:
@@ -60,7 +65,10 @@ class VmWithSnapshots:
         self.domain = domain
         self.state: VmState = read_domain(status_of(domain))
         self.snapshots = read_snapshots(domain)
+        self.image_of = Identities(host).of
         self._host = host
+        self._external = [snapshot for snapshot in self.snapshots if snapshot.is_external]
+        self._trees = [self.state.config, *([self.state.live] if self.state.live is not None else [])]
 
     def snapshot(self, name: str) -> Snapshot | None:
         """Return a snapshot, or None."""
@@ -74,58 +82,110 @@ class VmWithSnapshots:
                 names.append(snapshot.name)
         return names
 
-    def images(self, without: Sequence[str] = (), reverted: Snapshot | None = None) -> VmImages:
-        """Return the images after some snapshots were deleted, or after the VM was reverted to a snapshot."""
-        volumes = {volume.path: volume for volume in active_volumes(self._host)}
-        trees = [self.state.config, *([self.state.live] if self.state.live is not None else [])]
-        nodes = [node for tree in trees for node in written_disks(tree) if source_of(node)]
-        backing = self._backing(volumes, nodes)
-        current = {source_of(node) for node in nodes}
-        discarded = set() if reverted is None else self._discarded(reverted, nodes, backing)
-        needed = current - discarded
-        needed.update(path for kept in self.snapshots if kept.name not in without for path in self._files_of(kept))
-        # Internal snapshots are in images that the VM may no longer use, but that are not theirs.
-        external = (snapshot for snapshot in self.snapshots if snapshot.is_external)
-        own = {*current, *self.listed_images(), *(path for snapshot in external for path in self._files_of(snapshot))}
-        own = {path for path in own if path in volumes and not path.endswith(IMAGE)}
-        return VmImages(frozenset(own), frozenset(needed), backing, volumes)
+    @cached_property
+    def volumes(self) -> dict[str, VolumeState]:
+        """Return the volumes of the host. If some are links to the same file, the file itself is used."""
+        found = [(self.image_of(volume.path), volume) for volume in active_volumes(self._host)]
+        return dict(sorted(found, key=lambda pair: pair[0] == pair[1].path))
 
-    def _backing(self, volumes: Mapping[str, VolumeState], nodes: Sequence[Any]) -> dict[str, str]:
+    @cached_property
+    def backing(self) -> dict[str, str]:
         """Return the backing images of volumes. Raw images have none, even if a guest has written such a header."""
-        disks = [*nodes, *(node for snapshot in self.snapshots for node in snapshot.disks.values())]
-        formats = {source_of(node): format_of(node) or "raw" for node in disks}
+        disks = [*self.disks, *(node for snapshot in self.snapshots for node in snapshot.disks.values())]
+        formats = {self.image_of(node): format_of(node) or "raw" for node in disks}
         return {
-            path: volume.backing.path
-            for path, volume in volumes.items()
-            if volume.backing and (formats.get(path) or recorded_format(path)) != "raw"
+            image: self.image_of(volume.backing.path)
+            for image, volume in self.volumes.items()
+            if volume.backing and (formats.get(image) or recorded_format(image)) != "raw"
         }
 
-    def _discarded(self, snapshot: Snapshot, nodes: Sequence[Any], backing: Mapping[str, str]) -> set[str]:
-        """Return the current images that only have changes since a snapshot. Others belong to disks that it lacks."""
-        frozen = {*self.listed_images(), *(path for other in self.snapshots for path in other.images.values())}
+    @cached_property
+    def disks(self) -> list[Any]:
+        """Return the XML of the disks that the guest writes to, now or after its next start."""
+        return [node for tree in self._trees for node in written_disks(tree) if self.image_of(node)]
 
-        def origin(path: str) -> str:
-            return ([image for image in chain(path, backing) if image in frozen] or [""])[-1]
+    def chain_of(self, disk: Any) -> list[str]:
+        """Return the images that the XML of a disk names. For a running VM, this is the complete backing chain."""
+        return [self.image_of(layer) for layer in layers_of(disk)]
 
-        origins = {target: origin(path) for target, path in snapshot.images.items()}
-        sources = {source_of(node): origins.get(target_of(node)) for node in nodes if source_of(node) not in frozen}
-        return {path for path, expected in sources.items() if expected and origin(path) == expected}
+    def images_of(self, snapshot: Snapshot) -> dict[str, str]:
+        """Return the images with the content of a snapshot, by target."""
+        return {target: self.image_of(node) for target, node in snapshot.disks.items()}
 
-    def listed_images(self) -> list[str]:
-        """Return the paths of the images in the journal."""
-        return [self._path_of(volume) for volume in journal.volumes_of(self.state.record, journal.SNAPSHOT)]
+    @cached_property
+    def frozen(self) -> set[str]:
+        """Return the images that must not change, because they are the content of a snapshot."""
+        return {image for snapshot in self._external for image in self.images_of(snapshot).values()}
+
+    @cached_property
+    def listed(self) -> set[str]:
+        """Return the images in the journal."""
+        return {self.image_in(volume) for volume in journal.volumes_of(self.state.record, journal.SNAPSHOT)}
+
+    def heads(self) -> set[tuple[str, str]]:
+        """Return the target and the latest image of each disk. A disk that was detached has its last overlay."""
+        overlays = (pair for snapshot in self._external for pair in snapshot.overlays.items())
+        found = {(target, self.image_of(path)) for target, path in overlays}
+        lower = {self.backing.get(image) for image in self.backing} | self.frozen | self.listed
+        detached = {(target, image) for target, image in found if image in self.volumes and image not in lower}
+        return detached | {(target_of(node), self.image_of(node)) for node in self.disks}
+
+    def overwritten(self, snapshot: Snapshot) -> list[str]:
+        """Return the images of an external snapshot that were written to since, such as by `virsh blockcommit`."""
+        written = set(map(self.image_of, self.disks))
+        for other in self._external:
+            # A later snapshot has frozen the image again.
+            written.update(self.images_of(other).values() if other.name in self.subtree(snapshot.name)[1:] else ())
+        images = self.images_of(snapshot).values() if snapshot.is_external else ()
+        return [lower for image in images for lower in chain(image, self.backing) if lower in written]
+
+    def images(self, without: Sequence[str] = (), reverted: Snapshot | None = None) -> VmImages:
+        """Return the images after some snapshots were deleted, or after the VM was reverted to a snapshot."""
+        kept = [snapshot for snapshot in self.snapshots if snapshot.name not in without]
+        discarded = {*self._stale(without), *(self._discarded(reverted) if reverted else ())}
+        attached = {self.image_of(node) for tree in self._trees for node in tree.iterfind("devices/disk")}
+        needed = (attached - discarded).union(*map(self._needs, kept))
+        files = {*self._listed_files(), *(image for snapshot in self.snapshots for image in self._files_of(snapshot))}
+        # Internal snapshots are in images that the VM may no longer use, but that are not theirs.
+        own = {*map(self.image_of, self.disks), *self.listed, *self.frozen, *files, *discarded}
+        own = {image for image in own if image in self.volumes and not image.endswith(TEMPLATE_IMAGE)}
+        return VmImages(frozenset(own), frozenset(needed), frozenset(files & own), self.backing, self.volumes)
+
+    def _discarded(self, snapshot: Snapshot) -> Iterator[str]:
+        """Yield the images that only have changes since a snapshot. Others belong to disks that it lacks."""
+        known = self.frozen | self.listed
+
+        def origin(image: str) -> str:
+            return ([lower for lower in chain(image, self.backing) if lower in known] or [""])[-1]
+
+        origins = {(target, origin(image)) for target, image in self.images_of(snapshot).items()}
+        for target, head in self.heads() if snapshot.is_external else ():
+            if (target, origin(head)) in origins:
+                yield from takewhile(lambda image: image not in self.frozen, chain(head, self.backing))
+
+    def _stale(self, names: Collection[str]) -> Iterator[str]:
+        """Yield the overlays of snapshots that are of no use, because an image below them was written to."""
+        written = set(map(self.image_of, self.disks))
+        for snapshot in (snapshot for snapshot in self._external if snapshot.name in names):
+            overwritten = set(self.overwritten(snapshot))
+            overlays = set(map(self.image_of, snapshot.overlays.values())) - written
+            yield from (image for image in overlays if overwritten.intersection(chain(image, self.backing)))
+
+    def _needs(self, snapshot: Snapshot) -> set[str]:
+        read_only = snapshot.xml.xpath("*/devices/disk[readonly]")
+        return {*self.images_of(snapshot).values(), *self._files_of(snapshot), *map(self.image_of, read_only)}
 
     def _files_of(self, snapshot: Snapshot) -> list[str]:
-        """Return the paths of all files that a snapshot needs."""
-        files = [*snapshot.images.values(), snapshot.memory_file, self._path_of(snapshot.state_volume)]
-        return [path for path in files if path]
+        return [self.image_of(snapshot.memory_file), self.image_in(snapshot.state_volume)]
 
-    def _path_of(self, volume_ref: str) -> str:
-        pool, _slash, name = volume_ref.partition("/")
-        volume = find_volume(self._host, pool, name) if name else None
-        return "" if volume is None else str(volume.path())
+    def _listed_files(self) -> Iterator[str]:
+        for entry in journal.entries_of(self.state.record, journal.SNAPSHOT):
+            # Journals of format 2 have no `keep`, and these names.
+            name = entry["volume"].partition("/")[2]
+            has_name = name.startswith(f"{self.state.name}.") and name.endswith((MEMORY_SUFFIX, STATE_SUFFIX))
+            if not entry.get("keep", not has_name):
+                yield self.image_in(entry["volume"])
 
-
-def chain_of(disk: Any) -> list[str]:
-    """Return the images of a disk of a running VM, including its backing chain."""
-    return [source_of(node) for node in (disk, *disk.iter("backingStore")) if node.find("source") is not None]
+    def image_in(self, volume_ref: str) -> str:
+        """Return the image of the volume "pool/name"."""
+        return self.image_of(Location.at(volume_ref))

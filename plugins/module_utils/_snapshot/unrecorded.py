@@ -18,10 +18,11 @@ from .._core.hypervisor import Hypervisor
 from .._core.libs import libvirt_qemu
 from .._core.wait import wait_for
 from .._core.xml import to_xml
-from .._domain_xml.devices.disk import format_of, set_disk_source, source_of, target_of
-from .._storage.gate import unused
+from .._domain_xml.devices.disk import target_of, written_disks
+from .._storage.gate import committing
 from .._vm.state import config_of
-from .state import VmImages, VmWithSnapshots, chain_of
+from .layers import copy_image
+from .state import VmWithSnapshots
 
 _JOB = "kvmops-unrecorded"
 _MERGE_SECONDS = 3600
@@ -31,34 +32,51 @@ def record_images(host: Hypervisor, vm: VmWithSnapshots) -> None:
     """Make QEMU, the running VM, and its configuration agree on the images that the journal lists."""
     if vm.state.live is None:
         return
-    listed = set(filter(None, vm.listed_images()))
     live = {target_of(disk): disk for disk in vm.state.live.iterfind("devices/disk")}
-    unknown = listed.difference(*map(chain_of, live.values()))
+    unknown = (vm.listed & vm.volumes.keys()).difference(*map(vm.chain_of, live.values()))
     if unknown:
-        _close(host, vm.domain, unknown, vm.images())
+        _close(host, vm, unknown, set(map(vm.image_of, live.values())))
     config = config_of(vm.domain)
-    changed = False
-    for disk in config.iterfind("devices/disk"):
-        current = live.get(target_of(disk))
-        if current is not None and listed.intersection((source_of(disk), source_of(current))):
-            changed |= set_disk_source(disk, source_of(current), format_of(current) or "raw", "file")
-    if changed:
+    outdated = [
+        (disk, live[target_of(disk)])
+        for disk in written_disks(config)
+        if target_of(disk) in live and _is_outdated(vm, vm.image_of(disk), live[target_of(disk)])
+    ]
+    for disk, current in outdated:
+        copy_image(disk, current)
+    if outdated:
         host.connection.defineXML(to_xml(config))
 
 
-def _close(host: Hypervisor, domain: Any, unknown: Collection[str], images: VmImages) -> None:
-    """Close those of the given images that QEMU has open. If the VM writes to one, it is merged first.
+def _is_outdated(vm: VmWithSnapshots, configured: str, live: Any) -> bool:
+    """Return whether a running disk has switched to an overlay or to the backing image of the configured image."""
+    current = vm.image_of(live)
+    has_switched = vm.backing.get(current) == configured or vm.backing.get(configured) == current
+    return has_switched and live.find("transient") is None and bool({configured, current} & vm.listed)
+
+
+def _close(host: Hypervisor, vm: VmWithSnapshots, unknown: Collection[str], recorded: Collection[str]) -> None:
+    """Close those of the given images that QEMU has open. If the VM writes to one, it is first merged into the image
+    that libvirt has `recorded` for the disk.
 
     libvirt has no function for this, so it uses the QEMU monitor.
     """
-    nodes = _monitor(domain, "query-named-block-nodes", flat=True)
-    for names in filter(None, (_nodes_of(image, nodes) for image in unknown)):
-        disks = [device.get("inserted") or {} for device in _monitor(domain, "query-block")]
-        for disk in (disk for disk in disks if disk.get("node-name") == names[0]):
-            backing = disk["image"]["full-backing-filename"]
-            with unused(host, [backing], domain.name(), images.volume_refs(images.own)):
-                _commit(domain, names[0], _nodes_of(backing, nodes)[0])
-        for name in names:
+    domain = vm.domain
+    nodes: dict[str, list[str]] = {}
+    # The node that interprets the format of an image is its first one.
+    for node in sorted(_monitor(domain, "query-named-block-nodes", flat=True), key=lambda node: node["drv"] == "file"):
+        nodes.setdefault(vm.image_of(_path_of(node["file"])), []).append(node["node-name"])
+    for image in nodes.keys() & unknown:
+        tops = [(device.get("inserted") or {}).get("node-name") for device in _monitor(domain, "query-block")]
+        if nodes[image][0] in tops:
+            base = vm.backing.get(image, "")
+            if base not in recorded:
+                raise KvmError(
+                    f"VM '{domain.name()}' writes to {image}, which libvirt has not recorded; restart libvirtd."
+                )
+            with committing(host, domain.name(), image, base, is_disk=True):
+                _commit(domain, nodes[image][0], nodes[base][0])
+        for name in nodes[image]:
             _monitor(domain, "blockdev-del", **{"node-name": name})
 
 
@@ -72,12 +90,6 @@ def _commit(domain: Any, top: str, base: str) -> None:
     wait_for(lambda: status() in ("ready", "ended"), _MERGE_SECONDS, f"VM '{domain.name()}': no image was merged")
     _monitor(domain, "job-complete", id=_JOB)
     wait_for(lambda: status() == "ended", _MERGE_SECONDS, f"VM '{domain.name()}' did not switch to the merged image")
-
-
-def _nodes_of(path: str, nodes: Collection[dict[str, Any]]) -> list[str]:
-    """Return the names of the QEMU nodes of an image. The one that interprets its format is the first one."""
-    found = [node for node in nodes if _path_of(node["file"]) == path]
-    return [node["node-name"] for node in sorted(found, key=lambda node: bool(node["drv"] == "file"))]
 
 
 def _path_of(file: str) -> str:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import field
+from dataclasses import field, replace
 from typing import Any
 
 from .._core.dataclass import dataclass
@@ -28,11 +28,17 @@ from .gate import (
     grow_volume,
     resize_image,
     shrink_volume,
+    trash_volumes,
     wipe_created,
 )
 from .markers import MARKER_BYTES, marker_name
 from .pool_volumes import initial_allocation
 from .state import Backing, find_volume, refresh
+from .trash import VOLUME, Deletion
+from .trash_changes import make_room
+
+# The reason for the deletion of a volume without guest data.
+AT_ONCE = ""
 
 
 def volume_xml(
@@ -55,6 +61,9 @@ def volume_xml(
         etree.SubElement(volume, "allocation", unit="bytes").text = str(allocation)
     target = etree.SubElement(volume, "target")
     etree.SubElement(target, "format", type=image_format)
+    if image_format == "qcow2":
+        # The default of libvirt is version 2, which has no bitmaps, and cannot be resized with internal snapshots.
+        etree.SubElement(target, "compat").text = "1.1"
     if mode:
         etree.SubElement(etree.SubElement(target, "permissions"), "mode").text = mode
     if secret:
@@ -180,6 +189,7 @@ class ResizeVolume(Change):
         libvirt opens the volume in the detected format. If that is wrong, qemu-img resizes it.
         """
         volume = require_volume(host, self.pool, self.name)
+        make_room(host, self.pool, self.capacity - self.before)
         domain = host.domain(self.running) if self.running else None
         running = domain if domain is not None and domain.isActive() else None
         if running is None and detected_format(volume) != self.format:
@@ -209,6 +219,12 @@ class UploadVolume(Change):
     format: str = "qcow2"
     mode: str | None = None
     assume_unused: bool = False
+    # The existing volume is complete, and goes to the trash.
+    replaces: bool = field(default=False, compare=False)
+
+    def lines(self) -> list[PlanEntry]:
+        """Return the upload. The plan says if the existing volume is lost by it."""
+        return [replace(line, trash=self.pool if self.replaces else "") for line in super().lines()]
 
     @property
     def needs_file(self) -> bool:
@@ -226,7 +242,8 @@ class UploadVolume(Change):
         """Upload the file (virStorageVolUpload), and refresh the pool to detect the format."""
         if not os.access(self.path, os.R_OK):
             raise KvmError(f"The file {self.path} cannot be read; nothing was changed.")
-        delete_volumes(host, [f"{self.pool}/{self.name}"], assume_unused=self.assume_unused)
+        reason = "it was replaced by an upload" if self.replaces else AT_ONCE
+        DeleteVolume(self.pool, self.name, assume_unused=self.assume_unused, reason=reason).apply(host)
         with marked_incomplete(host, self.pool, self.name):
             volume = _new_raw(host, self, self.size)
             fill_volume_from(host, volume, self.path, self.size)
@@ -246,7 +263,7 @@ class WriteVolume(Change):
     content: bytes = field(repr=False)
     label: str
     mode: str | None = None
-    # VM that uses the volume. Its own use does not count.
+    # VM that keeps using the volume.
     vm: str = ""
 
     @property
@@ -259,7 +276,7 @@ class WriteVolume(Change):
 
     def apply(self, host: Hypervisor) -> None:
         # Only VMs can use such a volume, and their XML names it.
-        delete_volumes(host, [f"{self.pool}/{self.name}"], self.vm, assume_unused=True)
+        delete_volumes(host, [f"{self.pool}/{self.name}"], self.vm, assume_unused=True, replacing=True)
         fill_volume(host, _new_raw(host, self, len(self.content)), self.content)
 
 
@@ -278,12 +295,16 @@ class DeleteVolume(Change):
     vm: str = ""
     # The user has confirmed that the volume is unused, or it was never complete.
     assume_unused: bool = False
+    # For the record in the trash. With AT_ONCE, the volume has no guest data, and does not go there.
+    reason: str = field(default="the volume was deleted", compare=False)
 
     @classmethod
-    def at(cls, volume_ref: str, vm: str = "", assume_unused: bool = False) -> DeleteVolume:
+    def at(
+        cls, volume_ref: str, vm: str = "", assume_unused: bool = False, reason: str = "the VM no longer needed it"
+    ) -> DeleteVolume:
         """Return the change that deletes the volume "pool/name"."""
         pool, _slash, name = volume_ref.partition("/")
-        return cls(pool, name, vm, assume_unused)
+        return cls(pool, name, vm, assume_unused, reason)
 
     @property
     def summary(self) -> str:
@@ -293,24 +314,37 @@ class DeleteVolume(Change):
     def difference(self) -> tuple[str, Any, Any]:
         return f"volume {self.pool}/{self.name}", "present", None
 
+    @property
+    def trash(self) -> str:
+        return "" if self.reason == AT_ONCE else self.pool
+
     def apply(self, host: Hypervisor) -> None:
-        delete_volumes(host, [f"{self.pool}/{self.name}"], self.vm, self.assume_unused, require_detached=True)
+        volume_refs = [f"{self.pool}/{self.name}"]
+        if self.trash:
+            trash_volumes(host, volume_refs, Deletion(VOLUME, self.name, self.reason, self.vm), self.assume_unused)
+        else:
+            delete_volumes(host, volume_refs, self.vm, self.assume_unused)
 
 
 @dataclass(frozen=True)
 class DeleteVolumes(Change):
-    """Delete all volumes ("pool/name") of a VM, or none if one is in use."""
+    """Delete all volumes ("pool/name") of a VM, or none if one is in use. With `deletion`, they go to the trash."""
 
     volume_refs: tuple[str, ...]
     vm: str
     assume_unused: bool = False
+    deletion: Deletion | None = field(default=None, compare=False)
 
     @property
     def summary(self) -> str:
         return f"delete volumes {', '.join(self.volume_refs)}"
 
     def lines(self) -> list[PlanEntry]:
-        return [line for volume_ref in self.volume_refs for line in DeleteVolume.at(volume_ref).lines()]
+        reason = self.deletion.reason if self.deletion else AT_ONCE
+        return [line for volume_ref in self.volume_refs for line in DeleteVolume.at(volume_ref, reason=reason).lines()]
 
     def apply(self, host: Hypervisor) -> None:
-        delete_volumes(host, self.volume_refs, self.vm, self.assume_unused, require_stopped=True)
+        if self.deletion:
+            trash_volumes(host, self.volume_refs, self.deletion, self.assume_unused)
+        else:
+            delete_volumes(host, self.volume_refs, self.vm, self.assume_unused)

@@ -11,7 +11,6 @@ extended attribute of the file, which guests cannot access, or from the user.
 from __future__ import annotations
 
 import os
-import stat
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
@@ -22,12 +21,12 @@ from .._core.errors import KvmError, ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.xml import parse_xml
 from .._libvirt.domains import all_domain_xml
+from .identity import Identities, path_of
 from .state import VolumeState, parse_volume
 
 _ATTRIBUTE = "user.kvmops.format"
 # Only this collection creates volumes with this suffix, always as qcow2.
-_TEMPLATE_IMAGE = ".template.qcow2"
-_LOCAL_DISKS = ("file", "block", "volume")
+TEMPLATE_IMAGE = ".template.qcow2"
 _HARD_DISKS = (None, "disk", "lun")
 
 
@@ -41,10 +40,11 @@ def known_format(host: Hypervisor, path: str) -> str | None:
 
     Return None as well if two VMs use the image in different formats.
     """
-    formats = host.cached("formats of disks", lambda: _formats_of_disks(host)).get(_identity(host, path))
+    identities, known = host.cached("formats of disks", lambda: _formats_of_disks(host))
+    formats = known.get(identities.of(path))
     if formats:
         return next(iter(formats)) if len(formats) == 1 else None
-    if path.endswith(_TEMPLATE_IMAGE):
+    if path.endswith(TEMPLATE_IMAGE):
         return "qcow2"
     return recorded_format(path) if is_here(host, path) else None
 
@@ -118,8 +118,8 @@ def record_format(host: Hypervisor, path: str, image_format: str) -> None:
 def record_formats(host: Hypervisor, domain: Any) -> None:
     """Record the formats of all disks of a VM before its definition is changed or deleted."""
     for disk in domain.iterfind("devices/disk"):
-        path = disk_path(host, disk) if disk.get("device") in _HARD_DISKS else ""
-        if path:
+        path = path_of(host, disk) if disk.get("device") in _HARD_DISKS else ""
+        if path.startswith("/"):
             record_format(host, path, _driver_format(disk))
 
 
@@ -131,45 +131,26 @@ def recorded_format(path: str) -> str | None:
         return None
 
 
-def _formats_of_disks(host: Hypervisor) -> dict[object, set[str]]:
-    formats: dict[object, set[str]] = {}
+def _formats_of_disks(host: Hypervisor) -> tuple[Identities, dict[str, set[str]]]:
+    identities = Identities(host)
+    formats: dict[str, set[str]] = {}
     for tree in all_domain_xml(host):
-        for path, image_format in _images(host, tree):
-            formats.setdefault(_identity(host, path), set()).add(image_format)
-    return formats
+        for image, image_format in _images(tree):
+            formats.setdefault(identities.of(image), set()).add(image_format)
+    return identities, formats
 
 
-def _images(host: Hypervisor, domain: Any) -> Iterator[tuple[str, str]]:
-    """Yield the paths and formats of all images of a VM: disks, backing chains, and targets of block copies."""
+def _images(domain: Any) -> Iterator[tuple[Any, str]]:
+    """Yield the elements and formats of all images of a VM: disks, backing chains, and targets of block copies."""
     for disk in domain.iterfind("devices/disk"):
-        yield disk_path(host, disk), _driver_format(disk)
+        yield disk, _driver_format(disk)
         for image in (*disk.iter("backingStore"), *disk.iter("mirror")):
             image_format = image.find("format")
             if image_format is not None:
-                yield disk_path(host, image), image_format.get("type")
+                yield image, image_format.get("type")
 
 
 def _driver_format(disk: Any) -> str:
     """Return the format of a disk in the XML. The default is raw."""
     driver = disk.find("driver")
     return "raw" if driver is None else driver.get("type") or "raw"
-
-
-def disk_path(host: Hypervisor, image: Any) -> str:
-    """Return the path of the image of an XML element, or "" if it has none on this host."""
-    source = image.find("source")
-    if source is None or image.get("type", "file") not in _LOCAL_DISKS:
-        return ""
-    if not source.get("volume"):
-        return source.get("file") or source.get("dev") or ""
-    pool = host.pool(source.get("pool"))
-    volume = host.volume(pool, source.get("volume")) if pool is not None and pool.isActive() else None
-    return "" if volume is None else str(volume.path())
-
-
-def _identity(host: Hypervisor, path: str) -> object:
-    """Return a key that is equal for all paths of an image: its device number or inode, or else the path."""
-    if not path.startswith("/") or not is_here(host, path):
-        return path
-    status = os.stat(path)
-    return status.st_rdev if stat.S_ISBLK(status.st_mode) else (status.st_dev, status.st_ino)

@@ -4,10 +4,10 @@
 """The only module that destroys data.
 
 All code that deletes, overwrites, wipes, or shrinks an image, a volume, a seed, or the variables of a firmware is here,
-or in a block of `unused()`. A test enforces this.
+in trash_changes.py, or in a block of `unused()` or `committing()`. A test enforces this. Guest data goes to the trash.
 
 The users of an image are determined immediately before the operation, under a lock that also covers attaching images to
-VMs.
+VMs. The owner of an image is a user like any other.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from __future__ import annotations
 import fcntl
 import io
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from typing import Any, BinaryIO
 
@@ -26,11 +26,15 @@ from .._core.locks import lock_file
 from .._core.wait import wait_for
 from .._core.xml import parse_xml
 from .._libvirt.streams import forward_stream, open_stream
+from .formats import TEMPLATE_IMAGE
+from .identity import path_of
 from .image_locks import held_image
-from .in_use import read_image_use
+from .in_use import ImageUse, Use, read_image_use
 from .kept_disks import forget_kept_disk
 from .markers import MARKER_BYTES, is_marker
-from .state import find_volume
+from .state import Backing, find_volume
+from .trash import Deletion, Part, why_no_trash
+from .trash_changes import make_room, move_in, move_out, write_record
 
 _LOCK_SECONDS = 600
 _BUILD_SECONDS = 600
@@ -69,13 +73,14 @@ def unused(
     vm: str = "",
     deleted_volumes: Sequence[str] = (),
     assume_unused: bool = False,
-    require_detached: bool = False,
     long_running: bool = False,
-) -> Iterator[None]:
+    replacing: bool = False,
+) -> Iterator[ImageUse]:
     """Run a block that destroys the images at the given paths. Raise ImageInUse instead if they are in use.
 
-    `vm` is the owner of the images; its own use does not count. With `require_detached`, it must no longer have them as
-    disks. `deleted_volumes` ("pool/name") are deleted together, so their use does not count either.
+    `vm` is the owner of the images. It must no longer use them, or be stopped and list them in its journal for its own
+    deletion. With `replacing`, it can keep files that are not its disks, such as its seed. `deleted_volumes`
+    ("pool/name") are deleted together, so their use does not count.
 
     A use that cannot be excluded counts, unless `assume_unused` is set: the user has confirmed that the images are
     unused, or they were never complete. With `long_running`, other runs are only locked out of these images during the
@@ -85,15 +90,41 @@ def unused(
         lock.enter_context(_image_lock(fcntl.LOCK_EX))
         use = read_image_use(host)
         for path in paths:
-            found = use.use_of(path, vm, deleted_volumes, require_detached)
-            if found.users or (found.doubts and not assume_unused):
-                advice = "; remove or change these first" if found.users else ""
-                raise ImageInUse(f"{path} was not changed: {found.reason.rstrip('.')}{advice}.")
+            is_released = use.is_released(path, vm) or (replacing and not use.has_data_of(path, vm))
+            _require_unused(
+                path, use.use_of(path, vm, [*deleted_volumes, *([vm] if is_released else [])]), assume_unused
+            )
         if long_running and host.is_local:
             for path in paths:
                 images.enter_context(held_image(path))
             lock.close()
+        yield use
+
+
+def _require_unused(path: str, use: Use, assume_unused: bool = False) -> None:
+    if use.users or (use.doubts and not assume_unused):
+        advice = "; remove or change these first" if use.users else ""
+        raise ImageInUse(f"{path} was not changed: {use.reason.rstrip('.')}{advice}.")
+
+
+@contextmanager
+def committing(host: Hypervisor, vm: str, top: str, base: str, is_disk: bool = False) -> Iterator[None]:
+    """Run a block that writes the image `top` of a VM into its backing image. Raise ImageInUse instead if `base` is a
+    template, or if anything reads it other than through `top`.
+
+    `is_disk` is set if libvirt has not recorded `top`, so that `base` is the disk that the guest wrote to.
+    """
+    with _image_lock(fcntl.LOCK_EX):
+        use = read_image_use(host)
+        if use.identities.of(base).endswith(TEMPLATE_IMAGE):
+            raise ImageInUse(f"{base} was not changed: it is the image of a template.")
+        _require_unused(base, use.use_of(base, vm, [vm] if is_disk else [], top))
         yield
+
+
+def rebase_merged(host: Hypervisor, path: str, backing: Backing) -> None:
+    """Name another backing image in the header of an image, after its backing image was merged into that one."""
+    host.run(["qemu-img", "rebase", "-q", "-u", "-f", "qcow2", "-b", backing.path, "-F", backing.format, path])
 
 
 @contextmanager
@@ -114,11 +145,14 @@ def create_volume(host: Hypervisor, pool: str, xml: str, flags: int = 0, source:
     libvirt never replaces an existing volume, so the volumes that a run has created contain no data of others. Raise
     ConflictError if a volume with this name was created after the plan was made.
     """
-    active = host.require_active_pool(pool)
+    active, tree = host.require_active_pool(pool), parse_xml(xml)
+    # An overlay starts empty. A thin volume may be larger than its pool.
+    size = 0 if tree.find("backingStore") is not None else int(tree.findtext("capacity") or 0)
+    make_room(host, pool, size, *([source.info()[2]] if source is not None and host.is_local else []))
     try:
         volume = active.createXML(xml, flags) if source is None else active.createXMLFrom(xml, source, flags)
     except libvirt.libvirtError as error:
-        name = parse_xml(xml).findtext("name")
+        name = tree.findtext("name")
         if _already_exists(host, pool, name, error.get_error_code()):
             raise ConflictError(
                 f"volume {pool}/{name} was created by another process during this run, possibly for a VM with this "
@@ -222,47 +256,79 @@ def _upload(host: Hypervisor, volume: Any, source: BinaryIO, size: int) -> None:
         stream.sendAll(lambda _stream, count, opened: opened.read(count), source)
 
 
+def trash_volumes(
+    host: Hypervisor, volume_refs: Sequence[str], deletion: Deletion, assume_unused: bool = False
+) -> None:
+    """Move volumes ("pool/name") with guest data to the trash, or delete them if their pool has none.
+
+    The checks are those of `delete_volumes`, for the VM of `deletion`.
+    """
+
+    def move(volumes: Mapping[str, Any], use: ImageUse) -> None:
+        backing: dict[str, dict[str, list[str]]] = {}
+        for volume_ref, volume in volumes.items():
+            pool, _slash, name = volume_ref.partition("/")
+            if not os.path.isdir(volume.path()):
+                backing.setdefault(pool, {})[name] = use.backing_chain(volume.path())
+        parts = [write_record(host, deletion, pool, backing[pool]) for pool in backing if _has_trash(host, pool)]
+        for part in parts:
+            for name in backing[part.pool]:
+                move_in(part, name)
+
+    _remove(host, volume_refs, move, vm=deletion.vm, assume_unused=assume_unused)
+
+
+def _has_trash(host: Hypervisor, pool: str) -> bool:
+    """Return whether a pool has a trash. Add a warning if the plan has not announced that it has none."""
+    reason = why_no_trash(host, pool)
+    if reason and host.trash_days and not host.why_no_trash(pool):
+        host.warnings.append(f"Volumes were deleted permanently: {reason}.")
+    return not reason
+
+
+def restore_volume(part: Part, name: str) -> None:
+    """Move a volume from the trash back to its pool. Raise KvmError if another volume has its name."""
+    with _image_lock(fcntl.LOCK_EX):
+        move_out(part, name)
+
+
 def delete_volumes(
+    host: Hypervisor, volume_refs: Sequence[str], vm: str = "", assume_unused: bool = False, replacing: bool = False
+) -> None:
+    """Delete volumes ("pool/name") without guest data at once, such as incomplete copies. Ignore missing volumes.
+
+    If one of them is in use, none is deleted; see `unused` for the arguments. Wait while libvirt builds a volume
+    (virStorageVolDelete).
+    """
+    _remove(host, volume_refs, lambda _volumes, _use: None, vm=vm, assume_unused=assume_unused, replacing=replacing)
+
+
+def _remove(
     host: Hypervisor,
     volume_refs: Sequence[str],
-    vm: str = "",
-    assume_unused: bool = False,
-    require_stopped: bool = False,
-    require_detached: bool = False,
+    rescue: Callable[[Mapping[str, Any], ImageUse], None],
+    vm: str,
+    assume_unused: bool,
+    replacing: bool = False,
 ) -> None:
-    """Delete volumes ("pool/name") if only `vm` and the volumes themselves use them. Ignore missing volumes.
+    """Delete unused volumes. `rescue` is called before, with those that hold data.
 
-    If one of them is in use, none is deleted. With `require_stopped`, `vm` must not run, because it is deleted as well.
-    With `require_detached`, it must no longer have them as disks. Wait while libvirt builds a volume
-    (virStorageVolDelete).
+    If it has moved a file, libvirt only removes the volume from its list.
     """
 
     def attempt() -> bool:
-        volumes = [
-            volume for volume in (_find_volume(host, volume_ref) for volume_ref in volume_refs) if volume is not None
-        ]
-        paths = [volume.path() for volume in volumes if _holds_data(volume)]
+        found = {volume_ref: find_volume(host, *volume_ref.split("/", 1)) for volume_ref in volume_refs}
+        volumes = {volume_ref: volume for volume_ref, volume in found.items() if volume is not None}
+        with_data = {volume_ref: volume for volume_ref, volume in volumes.items() if _holds_data(volume)}
+        paths = [volume.path() for volume in with_data.values()]
         if not paths:
-            return _delete(volumes)
+            return _delete(list(volumes.values()))
         confirmed = assume_unused or all(path in host.created for path in paths)
-        with unused(host, paths, vm, volume_refs, confirmed, require_detached):
-            if require_stopped and _is_running(host, vm):
-                raise ImageInUse(
-                    f"VM '{vm}' was started by another process, so its disks were not deleted; run the play again."
-                )
-            return _delete(volumes)
+        with unused(host, paths, vm, volume_refs, confirmed, replacing=replacing) as use:
+            rescue(with_data, use)
+            return _delete(list(volumes.values()))
 
     wait_for(attempt, _BUILD_SECONDS, f"libvirt did not release {', '.join(volume_refs)}")
-
-
-def _is_running(host: Hypervisor, vm: str) -> bool:
-    domain = host.domain(vm)
-    return domain is not None and bool(domain.isActive())
-
-
-def _find_volume(host: Hypervisor, volume_ref: str) -> Any | None:
-    pool, _slash, name = volume_ref.partition("/")
-    return find_volume(host, pool, name)
 
 
 def _holds_data(volume: Any) -> bool:
@@ -302,12 +368,13 @@ def undefine_domain(host: Hypervisor, domain: Any, keep_tpm: bool = False, keep_
         domain.undefineFlags(flags)
         return
     with _image_lock(fcntl.LOCK_EX):
-        use, source = read_image_use(host), tree.find("os/nvram/source")
+        use = read_image_use(host)
         # The XML has the file in the form in which it was defined.
-        path = (tree.findtext("os/nvram") or "").strip() if source is None else use.image_of(source)
+        variables = tree.find("os/nvram")
+        path = "" if variables is None else (variables.text or "").strip() or path_of(host, variables)
         # By default, libvirt names the file after the domain.
         implied = use.users_of_file(f"{domain.name()}_VARS.fd") - {domain.name()}
-        shared = use.use_of(path, domain.name()).users if path else implied
+        shared = use.use_of(path, domain.name(), [domain.name()]).users if path else implied
         keep = libvirt.VIR_DOMAIN_UNDEFINE_KEEP_NVRAM if shared or keep_nvram else libvirt.VIR_DOMAIN_UNDEFINE_NVRAM
         domain.undefineFlags(flags | keep)
 

@@ -9,6 +9,7 @@ import errno
 import fcntl
 import os
 import re
+import stat
 import struct
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -44,15 +45,17 @@ def held_image(path: str) -> Iterator[None]:
         os.close(file)
 
 
-def is_open_elsewhere(path: str) -> bool:
+def is_open_elsewhere(path: str, shared: bool) -> bool:
     """Return whether QEMU or its lock manager holds a lock on the image at a path. Return False if it does not exist.
+
+    `shared` is set if other hosts can access the image. Raise OSError if their locks cannot be determined.
 
     If virtlockd uses a lockspace directory, it locks a file there that is named after the SHA-256 of the path. Source:
     https://libvirt.org/kbase/locking-lockd.html.
     """
     leases = _lease_directory()
     lease = os.path.join(leases, sha256(os.fsencode(path)).hexdigest()) if leases else ""
-    return _is_locked(path) or bool(lease and _is_locked(lease))
+    return any(_is_locked(file) or (shared and _refuses_lock(file)) for file in (path, lease) if file)
 
 
 def _lease_directory() -> str:
@@ -65,6 +68,7 @@ def _lease_directory() -> str:
 
 
 def _is_locked(path: str) -> bool:
+    """Return whether the file system reports a lock. That is reliable for the programs of this host."""
     try:
         file = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
     except OSError:
@@ -73,7 +77,29 @@ def _is_locked(path: str) -> bool:
         lock = fcntl.fcntl(file, _GET_LOCK, _ANY_BYTE)
         return struct.unpack(_FLOCK, lock)[0] != fcntl.F_UNLCK
     except OSError:
-        # The file system does not support locks.
         return False
     finally:
         os.close(file)
+
+
+def _refuses_lock(path: str) -> bool:
+    """Try to lock a file for writing, and release it. Raise OSError if that fails for another reason than a lock.
+
+    After a reboot of one of its servers, GlusterFS reports no locks, although it still enforces them. Locks of block
+    devices only exist on their host.
+    """
+    try:
+        if not stat.S_ISREG(os.stat(path).st_mode):
+            return False
+        file = os.open(path, os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
+    except FileNotFoundError:
+        return False
+    try:
+        fcntl.fcntl(file, _SET_LOCK, _ANY_BYTE)
+    except OSError as error:
+        if error.errno in (errno.EACCES, errno.EAGAIN):
+            return True
+        raise
+    finally:
+        os.close(file)
+    return False

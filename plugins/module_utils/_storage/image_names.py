@@ -1,18 +1,17 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Canonical names of images, to compare paths, mounts, and hosts.
+"""Names of images that are the same on all hosts.
 
-On one host, a file is identified by its device and inode, and a block device by its number. Between hosts, an image is
-identified by the shared storage and its path there, a network disk by its name on the server, and a block device by the
-identifier from the storage system. Server addresses are not compared, because a storage system can have several.
+An image is identified by the shared storage and its path there, a network disk by its name on the server, and a block
+device by the identifier from the storage system. Server addresses are not compared, because a storage system can have
+several.
 """
 
 from __future__ import annotations
 
 import os
 import re
-import stat
 from collections.abc import Sequence
 
 from .._core.dataclass import dataclass
@@ -113,46 +112,3 @@ def server_name(path: str) -> str:
     if path.startswith("rbd:"):
         return path[len("rbd:") :].partition(":")[0]
     return path
-
-
-class ImageNames:
-    """Map of paths to canonical image names: the first path that was used for an image.
-
-    `local` is set if the files of the hypervisor are on this machine. Otherwise, only the paths are compared.
-    """
-
-    def __init__(self, local: bool) -> None:
-        self.local = local
-        self.mounts = read_mounts() if local else []
-        self._by_path: dict[str, str] = {}
-        self._by_key: dict[str, str] = {}
-
-    def name_of(self, path: str) -> str:
-        """Return the canonical name of the image at a path."""
-        if path not in self._by_path:
-            self._by_path[path] = self._canonical_name(path)
-        return self._by_path[path]
-
-    def _canonical_name(self, path: str) -> str:
-        name = server_name(path)
-        if not self.local:
-            return os.path.normpath(name) if name.startswith("/") else name
-        if name.startswith("/"):
-            name = os.path.realpath(name)
-        keys = [
-            key for key in (_local_key(path) if path.startswith("/") else "", shared_name(path, self.mounts)) if key
-        ]
-        known = next((self._by_key[key] for key in keys if key in self._by_key), name)
-        self._by_key.update(dict.fromkeys(keys, known))
-        return known
-
-    def shared(self, path: str) -> str:
-        return shared_name(path, self.mounts) if self.local else ""
-
-
-def _local_key(path: str) -> str:
-    try:
-        status = os.stat(path)
-    except OSError:
-        return ""
-    return f"device {status.st_rdev}" if stat.S_ISBLK(status.st_mode) else f"inode {status.st_dev} {status.st_ino}"

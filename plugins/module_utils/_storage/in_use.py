@@ -3,28 +3,29 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Users of images. All plans use this module, and all deletions check it again immediately before.
 
-VMs use the images in their XML, in the running, persistent, and saved configuration and in snapshots, and the backing
-chains of their disks. Volumes use their backing chains. If something cannot be read, a use cannot be excluded, which
-counts as a use.
+VMs use the images in their XML, in the running, persistent, and saved configuration, in snapshots, and in the records
+for high availability, and the backing chains of their disks. Volumes use their backing chains. If something cannot be
+read, a use cannot be excluded, which counts as a use.
 """
 
 from __future__ import annotations
 
 import os
 from collections import defaultdict
-from collections.abc import Collection, Mapping, Sequence
-from typing import Any
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from .._core.dataclass import dataclass
 from .._core.hypervisor import Hypervisor
 from .._core.libs import libvirt
 from .._core.xml import parse_xml
+from .._libvirt.cluster_records import recorded_vms
 from .._libvirt.domains import iter_domain_xml
 from .formats import recorded_format
+from .identity import Identities
 from .image_links import STANDALONE_FORMATS, Link, links_of
 from .image_locks import is_open_elsewhere
-from .image_names import ImageNames
-from .named_images import NamedDisk, NamedImages, named_images, remote_image
+from .named_images import Location, NamedDisk, NamedImages, named_images
 from .pool_files import PoolFiles, read_pools
 from .state import parse_volume
 
@@ -52,9 +53,18 @@ class ImageUse:
     def __init__(self, host: Hypervisor, pools: Mapping[str, PoolFiles]) -> None:
         self._host = host
         self._pools = pools
-        self._names = ImageNames(host.is_local)
-        self._users: dict[str, set[str]] = defaultdict(set)
+        self.identities = Identities(host, self._volume_path)
+        # Users by image. Each has the images through which it reaches the image, and "" if it names it itself.
+        self._users: dict[str, dict[str, set[str]]] = defaultdict(lambda: defaultdict(set))
+        # VMs that write to an image or to one above it, that only have it in their records, and that are being deleted.
+        self._data: dict[str, set[str]] = defaultdict(set)
         self._recorded: dict[str, set[str]] = defaultdict(set)
+        self._deleted: dict[str, set[str]] = defaultdict(set)
+        self._writers: dict[str, set[str]] = defaultdict(set)
+        self._running: set[str] = set()
+        # VMs that are only known from the records of the cluster, and the errors of these records.
+        self._elsewhere: set[str] = set()
+        self._unread_records: list[str] = []
         self._open_here: set[str] = set()
         # Formats of writable images, from the XML of the VMs. Their content is not trusted.
         self._formats: dict[str, str] = {}
@@ -69,17 +79,6 @@ class ImageUse:
             if pool.hidden
         ]
 
-    def name_of(self, path: str) -> str:
-        """Return the canonical name of the image at a path."""
-        return self._names.name_of(path)
-
-    def image_of(self, source: Any) -> str:
-        """Return the canonical name of the image in a `<source>` element, or "" if it has none."""
-        path = remote_image(source) or source.get("file") or source.get("dev") or ""
-        if source.get("volume"):
-            path = self._path_of(f"{source.get('pool')}/{source.get('volume')}")
-        return self.name_of(path) if path else ""
-
     def pool_at(self, directory: str) -> str:
         """Return the active pool with that target directory, or ""."""
         return next((pool.name for pool in self._pools.values() if pool.active and pool.directory == directory), "")
@@ -89,109 +88,162 @@ class ImageUse:
         users = (users for path, users in self._users.items() if os.path.basename(path) == file_name)
         return set().union(self._by_file_name.get(file_name, ()), *users)
 
-    def known_users(self, path: str) -> set[str]:
-        """Return the VMs and the volumes ("pool/name") of this host that use an image."""
-        name = self.name_of(path)
-        claims = (vms for claimed, vms in self._host.claims.items() if self.name_of(claimed) == name)
-        by_file_name = self._by_file_name.get(os.path.basename(path), ())
-        return self._users.get(name, set()).union(self._recorded.get(name, ()), by_file_name, *claims)
+    def known_users(self, path: str, owner: str = "", top: str = "") -> set[str]:
+        """Return the VMs and the volumes ("pool/name") of this host that use an image. See `use_of` for the others."""
+        image, through = self.identities.of(path), {self.identities.of(top)} - {""}
+        users = {user for user, above in self._users.get(image, {}).items() if not above <= through}
+        claims = (vms for claimed, vms in self._host.claims.items() if self.identities.of(claimed) == image)
+        recorded = self._recorded.get(image, set()).union(*claims) - {owner}
+        return users.union(recorded, self._by_file_name.get(os.path.basename(path), ()))
 
-    def use_of(
-        self, path: str, vm: str = "", deleted_volumes: Collection[str] = (), require_detached: bool = False
-    ) -> Use:
-        """Return the users of an image. Its owner `vm` and `deleted_volumes` ("pool/name") do not count.
+    def use_of(self, path: str, vm: str = "", without: Collection[str] = (), top: str = "") -> Use:
+        """Return the users of an image, except for the VMs and the volumes ("pool/name") in `without`.
 
-        With `require_detached`, `vm` counts as a user unless only its metadata refers to the image.
+        `vm` is the VM that the image belongs to. Its records do not count, but its disks do. With `top`, users that
+        only reach the image as the backing image of that one do not count.
         """
-        name, shared = self.name_of(path), self._names.shared(path)
-        users = self.known_users(path) | self._host.other_hosts.users_of(shared)
-        skip_lock_check = name in self._open_here or not (name.startswith("/") and self._host.is_local)
-        if not skip_lock_check and any(map(is_open_elsewhere, {path, name})):
-            users.add(OPEN_ELSEWHERE)
-        doubts = [
-            doubt
-            for other, doubts_of_vm in self._doubts.items()
-            if other != vm
-            for doubt in dict.fromkeys(doubts_of_vm)
-        ]
-        doubts += [*self._host.other_hosts.doubts_about(shared, of_local_vm=bool(vm))]
-        ignored = set() if require_detached and vm in self._users.get(name, ()) else {vm}
-        deleted = {self._directory_entry(volume) for volume in deleted_volumes}
-        ignored |= {user for user in users if user in deleted_volumes or self._directory_entry(user) in deleted - {""}}
-        return Use(sorted(users - ignored), doubts if vm else doubts + self._unread)
+        shared = self.identities.shared(path)
+        users = self.known_users(path, vm, top) | self._host.other_hosts.users_of(shared)
+        deleted = {self._directory_entry(volume) for volume in without if "/" in volume} - {""}
+        users = {user for user in users if user not in without and self._directory_entry(user) not in deleted}
+        ignored = {*without, *(() if shared else self._elsewhere)}
+        doubts = [doubt for other, found in self._doubts.items() if other not in ignored for doubt in found]
+        doubts += self._host.other_hosts.doubts_about(shared, of_local_vm=bool(vm))
+        doubts += self._unread_records if shared else []
+        try:
+            users |= {OPEN_ELSEWHERE} if self._is_open_elsewhere(path, bool(shared) and not users) else set()
+        except OSError as error:
+            doubts.append(
+                f"a VM of another host may have it open, because it cannot be locked ({error.strerror}); run the "
+                "module as a user who can write to it, on a file system with locks."
+            )
+        return Use(sorted(users), list(dict.fromkeys(doubts if vm else doubts + self._unread)))
+
+    def _is_open_elsewhere(self, path: str, try_lock: bool) -> bool:
+        """Return whether another program has locked an image. No VM could start with it while the lock is tried."""
+        image = self.identities.of(path)
+        if image in self._open_here or not (image.startswith("/") and self._host.is_local):
+            return False
+        return any(is_open_elsewhere(name, try_lock) for name in {path, image})
+
+    def is_released(self, path: str, vm: str) -> bool:
+        """Return whether a VM has given up an image: it is stopped, and its journal lists it for the deletion."""
+        return vm not in self._running and vm in self._deleted.get(self.identities.of(path), ())
+
+    def writers_of(self, path: str) -> set[str]:
+        """Return the VMs that have an image as a writable disk, now or after their next start."""
+        return self._writers.get(self.identities.of(path), set())
+
+    def has_data_of(self, path: str, vm: str) -> bool:
+        """Return whether an image is a writable disk of a VM, or a backing image of one of its disks."""
+        return vm in self._data.get(self.identities.of(path), ())
+
+    def backing_chain(self, path: str) -> list[str]:
+        """Return the paths of the images that an image refers to, as far as they can be read."""
+        return [backing.path for _image, backing in self._chain(self._link(path), []) if backing.path.startswith("/")]
 
     def shared_images(self) -> list[str] | None:
         """Return the names of all images on shared storage that this host uses. They are the same on all hosts.
 
         Return None if they are unknown, because a disk cannot be read or the hypervisor is on another machine.
         """
-        if not self._host.is_local or any(self._doubts.values()):
+        if not self._host.is_local or any(doubts for vm, doubts in self._doubts.items() if vm not in self._elsewhere):
             return None
-        return sorted({shared for name in self._users if (shared := self._names.shared(name))})
+        images = (image for image, users in self._users.items() if users.keys() - self._elsewhere)
+        return sorted(set(filter(None, map(self.identities.shared, images))))
 
     def add_vm(self, vm: str, images: NamedImages, running: bool = False) -> None:
         """Add a VM as a user of all images in its XML and of the backing chains of its disks."""
-        names = {self._add(path, vm) for path in [*images.paths, *map(self._path_of, images.volumes)] if path}
-        self._open_here |= names if running else set()
-        for path in filter(None, map(self._path_of, images.recorded)):
-            self._recorded[self.name_of(path)].add(vm)
+        others = {image for image in map(self.identities.of, images.others) if image}
+        for image in others:
+            self._users[image][vm].add("")
+        for locations, vms in ((images.recorded, self._recorded), (images.deleted, self._deleted)):
+            for image in filter(None, map(self.identities.of, locations)):
+                vms[image].add(vm)
+        if running:
+            self._running.add(vm)
+            self._open_here |= {*others, *(self.identities.of(disk.image) for disk in images.disks)}
+        for disk in () if images.is_snapshot else images.disks:
+            self._writers[self.identities.of(disk.image)].update([vm] if disk.written else [])
         doubts = [doubt for disk in images.disks for doubt in self._add_disk(vm, disk)]
         # If a disk cannot be read, assume that the VM is a linked clone of its template.
         for file_name in filter(None, (images.template if doubts else "", images.variables)):
             self._by_file_name[file_name].add(vm)
         self._doubts[vm] += doubts
 
+    def add_records(self, vms: Iterable[tuple[str, NamedImages]], errors: Sequence[str]) -> None:
+        """Add the VMs in the records of the cluster. Each host has its own copy of their firmware variables."""
+        self._unread_records += errors
+        for vm, images in vms:
+            self._elsewhere.add(vm)
+            shared = (image for image in images.others if self.identities.shared(self.identities.path(image)))
+            self.add_vm(vm, replace(images, others=frozenset(shared), variables=""))
+
     def add_pools(self) -> None:
         """Add the volumes of all pools as users of their backing chains."""
-        volumes = {self.name_of(path) for pool in self._pools.values() for path in pool.images.values()}
+        volumes = {self.identities.of(path) for pool in self._pools.values() for path in pool.images.values()}
         for pool in self._pools.values():
             for volume, path in pool.images.items():
                 # libvirt deletes the overlay of a transient disk when its VM stops. Until then, the VM is the user.
                 if ".TRANSIENT-" in volume and volume.partition(".TRANSIENT-")[0] in pool.images:
                     continue
+                unread: list[str] = []
                 # The backing chain of another volume is added for that volume.
-                image = Link(path, self._formats.get(self.name_of(path)) or recorded_format(path) or "")
-                missing = self._add_backing_chain(f"{pool.name}/{volume}", image, volumes)
-                if missing:
+                for image, backing in self._chain(self._link(path), unread, volumes):
+                    self._users[self.identities.of(backing.path)][f"{pool.name}/{volume}"].add(image)
+                if unread:
                     self._unread.append(
-                        f"volume {pool.name}/{volume} may need it: {missing[0]} cannot be read; restore that file, or "
+                        f"volume {pool.name}/{volume} may need it: {unread[0]} cannot be read; restore that file, or "
                         "delete the volume."
                     )
 
-    def _add(self, path: str, user: str) -> str:
-        name = self.name_of(path)
-        self._users[name].add(user)
-        return name
+    def _volume_path(self, volume: Location) -> str:
+        pool = self._pools.get(volume.pool)
+        return "" if pool is None else pool.images.get(volume.name) or os.path.join(pool.directory, volume.name)
+
+    def _link(self, path: str) -> Link:
+        return Link(path, self._formats.get(self.identities.of(path)) or recorded_format(path) or "")
 
     def _add_disk(self, vm: str, disk: NamedDisk) -> list[str]:
-        path = disk.image if disk.image.startswith("/") else self._path_of(disk.image) or disk.image
+        path = self.identities.path(disk.image) or str(disk.image)
+        image = self.identities.of(path)
+        if disk.mentioned:
+            self._recorded[image].add(vm)
+        else:
+            self._users[image][vm].add(self.identities.of(disk.above or ""))
         if disk.written:
-            self._formats[self.name_of(path)] = disk.format
-        unread = [] if disk.followed else self._add_backing_chain(vm, Link(path, disk.format))
+            self._formats[image] = disk.format
+        if disk.written or disk.above:
+            self._data[image].add(vm)
+        unread: list[str] = []
+        for above, backing in () if disk.followed else self._chain(Link(path, disk.format), unread):
+            self._users[self.identities.of(backing.path)][vm].add(above)
+            self._data[self.identities.of(backing.path)].add(vm)
         return [
             f"VM '{vm}' may need it: {missing} cannot be read; activate its pool, or detach it from the VM."
             for missing in unread
         ]
 
-    def _add_backing_chain(self, user: str, link: Link, ends: Collection[str] = ()) -> list[str]:
-        """Add a user to all images of a backing chain down to `ends`. Return the images that could not be read."""
+    def _chain(self, top: Link, unread: list[str], ends: Collection[str] = ()) -> Iterator[tuple[str, Link]]:
+        """Yield each image of a backing chain with one that it refers to, down to `ends`.
+
+        `unread` gets the images that could not be read.
+        """
         seen: set[str] = set()
-        pending, unread = [link], []
+        pending = [top]
         while pending:
-            image = pending.pop()
-            name = self.name_of(image.path)
-            if name in seen or (seen and name in ends):
+            link = pending.pop()
+            image = self.identities.of(link.path)
+            if image in seen or (seen and image in ends):
                 continue
-            seen.add(name)
+            seen.add(image)
             try:
-                links = self._links_of(image)
+                links = self._links_of(link)
             except OSError:
-                unread.append(image.path)
+                unread.append(link.path)
                 continue
-            for backing in links:
-                self._add(backing.path, user)
+            yield from ((image, backing) for backing in links)
             pending += links
-        return unread
 
     def _links_of(self, image: Link) -> list[Link]:
         """Return the images that an image refers to. Raise OSError if they cannot be determined."""
@@ -228,12 +280,8 @@ class ImageUse:
 
         A link to the file has another key.
         """
-        directory, name = os.path.split(self._path_of(volume))
-        return os.path.join(self.name_of(directory), name) if directory else ""
-
-    def _path_of(self, volume: str) -> str:
-        pool, _slash, name = volume.partition("/")
-        return self._pools[pool].path_of(name) if pool in self._pools else ""
+        directory, name = os.path.split(self.identities.path(Location.at(volume)) if "/" in volume else "")
+        return os.path.join(self.identities.of(directory), name) if directory else ""
 
 
 def image_use(host: Hypervisor) -> ImageUse:
@@ -247,9 +295,15 @@ def read_image_use(host: Hypervisor) -> ImageUse:
     use = ImageUse(host, read_pools(host))
     # Unchanged XML is not parsed again in the same run.
     parsed: dict[str, NamedImages] = host.cached("named images", dict)
-    for vm, text, running in iter_domain_xml(host):
+
+    def images_in(text: str) -> NamedImages:
         if text not in parsed:
             parsed[text] = named_images(parse_xml(text))
-        use.add_vm(vm, parsed[text], running)
+        return parsed[text]
+
+    for vm, text, running in iter_domain_xml(host):
+        use.add_vm(vm, images_in(text), running)
+    records, errors = recorded_vms(host)
+    use.add_records(((vm, images_in(text)) for vm, text in records), errors)
     use.add_pools()
     return use

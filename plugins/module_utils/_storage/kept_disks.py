@@ -14,24 +14,25 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
-from .._core.errors import KvmError
 from .._core.hypervisor import Hypervisor
 from .._core.xml import parse_xml
-from .formats import disk_path
+from .._libvirt.pool_types import DIRECTORIES
+from .identity import path_of
 from .in_use import image_use
-from .pool_files import DIRECTORIES, images_in
-from .state import active_pools, default_if_stopped, find_volume
+from .named_images import Location
+from .pool_files import images_in
+from .state import active_pools, default_if_stopped
 
 _ATTRIBUTE = "user.kvmops.kept"
 
 
-def record_kept_disks(host: Hypervisor, domains: Sequence[Any], volume_refs: Iterable[str] = ()) -> None:
+def record_kept_disks(host: Hypervisor, domains: Sequence[Any], images: Iterable[Location] = ()) -> None:
     """Record the name of an undefined VM on its disks.
 
-    `domains` are its XML and that of its snapshots, and `volume_refs` ("pool/name") are further images.
+    `domains` are its XML and that of its snapshots, and `images` are further images.
     """
     disks = [disk for domain in domains for disk in domain.iterfind("devices/disk") if _is_exclusive(disk)]
-    paths = {*(disk_path(host, disk) for disk in disks), *(_path_of(host, *ref.split("/", 1)) for ref in volume_refs)}
+    paths = {path_of(host, image) for image in (*disks, *images)}
     record_kept_images(host, domains[0].findtext("name"), paths)
 
 
@@ -44,17 +45,9 @@ def record_kept_images(host: Hypervisor, vm: str, paths: Iterable[str]) -> None:
     # The images of snapshots are based on each other.
     own = [_volume_ref(volume) for path in existing if (volume := host.volume_at(path))]
     for path in existing:
-        if not image_use(host).use_of(path, vm, own).users:
+        if not image_use(host).use_of(path, vm, [vm, *own]).users:
             with suppress(OSError):
                 os.setxattr(path, _ATTRIBUTE, _record(vm, path))
-
-
-def _path_of(host: Hypervisor, pool: str, name: str) -> str:
-    """Return the path of a volume, or "" if it does not exist, or its pool is inactive."""
-    with suppress(KvmError):
-        volume = find_volume(host, pool, name)
-        return "" if volume is None else str(volume.path())
-    return ""
 
 
 def _volume_ref(volume: Any) -> str:

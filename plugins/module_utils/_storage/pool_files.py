@@ -19,10 +19,9 @@ from .._core.dataclass import dataclass
 from .._core.hypervisor import NO_STORAGE_POOL, Hypervisor, lookup_or_none
 from .._core.libs import libvirt
 from .._core.xml import parse_xml
+from .._libvirt.pool_types import DIRECTORIES
 from .image_links import Link
 from .state import volumes_in
-
-DIRECTORIES = ("dir", "fs", "netfs")
 
 
 @dataclass(frozen=True)
@@ -36,10 +35,6 @@ class PoolFiles:
     links: Mapping[str, Link | None]
     # The pool may have volumes that cannot be listed now, and that may use images in other pools.
     hidden: bool = False
-
-    def path_of(self, volume: str) -> str:
-        """Return the path of a volume, whether it exists or not."""
-        return self.images.get(volume) or os.path.join(self.directory, volume)
 
 
 def read_pools(host: Hypervisor) -> dict[str, PoolFiles]:

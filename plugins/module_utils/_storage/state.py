@@ -16,6 +16,7 @@ from .._core.libs import etree, libvirt
 from .._core.wait import wait_for
 from .._core.xml import parse_xml
 from .._libvirt.pool_types import POOL_TYPES
+from .trash import TRASH, directory_of, free_without_trash
 
 # Errors of a refresh while libvirt builds a volume in the pool; 1 is VIR_ERR_INTERNAL_ERROR.
 _BUSY = (1, OPERATION_INVALID)
@@ -75,10 +76,10 @@ class VolumeState:
 def refresh(pool: Any) -> None:
     """Refresh an active pool (virStoragePoolRefresh). Wait while libvirt builds volumes in it."""
     problem = f"Pool '{pool.name()}' did not finish building its volumes"
-    wait_for(partial(_try_refresh, pool), _REFRESH_SECONDS, problem)
+    wait_for(partial(try_refresh, pool), _REFRESH_SECONDS, problem)
 
 
-def _try_refresh(pool: Any) -> bool:
+def try_refresh(pool: Any) -> bool:
     """Refresh a pool, or return False if libvirt is building volumes in it.
 
     libvirt stops a pool if a file disappears during the refresh, for example because another host deletes it. The pool
@@ -179,15 +180,21 @@ def is_assumed(host: Hypervisor, pool: str) -> bool:
 
 
 def pool_free(host: Hypervisor, pool: str) -> int:
-    """Return the free bytes of an active pool (virStoragePoolGetInfo).
+    """Return the free bytes of an active pool (virStoragePoolGetInfo). The trash counts as free.
 
     Return a very large number for a pool that only check mode assumes, and if the size of the pool is unknown: Ceph
     only reports it while a manager daemon runs.
     """
     if is_assumed(host, pool):
         return _UNLIMITED
-    _state, capacity, _allocation, available = host.require_active_pool(pool).info()
-    return int(available) if capacity else _UNLIMITED
+    return free_space(host, host.require_active_pool(pool))
+
+
+def free_space(host: Hypervisor, pool: Any) -> int:
+    """Return `pool_free` for a virStoragePool."""
+    _state, capacity, _allocation, available = pool.info()
+    directory = directory_of(host, pool)
+    return (free_without_trash(host, directory) if directory else None) or (int(available) if capacity else _UNLIMITED)
 
 
 def pool_path(host: Hypervisor, pool: str) -> str:
@@ -237,11 +244,16 @@ def active_volumes(host: Hypervisor) -> Iterator[VolumeState]:
 
 def volumes_in(pool: Any) -> Iterator[VolumeState]:
     """Yield the volumes of a pool as of its last refresh. Yield nothing if the pool was stopped."""
-    volumes: list[Any] = default_if_stopped(pool.listAllVolumes, [])
-    for volume in volumes:
+    for volume in listed_volumes(pool):
         xml = lookup_or_none(_xml_reader(volume), volume.name(), NO_STORAGE_VOL)
         if xml:
             yield parse_volume(pool.name(), parse_xml(xml))
+
+
+def listed_volumes(pool: Any) -> list[Any]:
+    """Return the virStorageVol objects of a pool, without the directory of the trash."""
+    volumes: list[Any] = default_if_stopped(pool.listAllVolumes, [])
+    return [volume for volume in volumes if volume.name() != TRASH]
 
 
 def _xml_reader(volume: Any) -> Callable[[str], str]:

@@ -5,12 +5,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import Any
 
 from .._core.hypervisor import Hypervisor
 from .._libvirt.domains import all_domain_xml, running_domain_xml
-from .image_names import ImageNames
+from .identity import Identities
 from .in_use import image_use
 from .state import active_volumes
 
@@ -51,24 +50,13 @@ def owner_of(host: Hypervisor, path: str) -> str | None:
 
 
 def _first_owner(host: Hypervisor, path: str, domains: list[Any], writable: bool) -> str | None:
-    names = ImageNames(host.is_local)
-    image = names.name_of(path)
-    owners = (
-        domain.findtext("name") for domain in domains if image in map(names.name_of, _images(host, domain, writable))
-    )
+    identities = Identities(host)
+    image = identities.of(path)
+    owners = (domain.findtext("name") for domain in domains if image in map(identities.of, _images(domain, writable)))
     return next(owners, None)
 
 
-def _images(host: Hypervisor, domain: Any, writable: bool) -> Iterator[str]:
-    """Yield the images of the disks of a domain, without their backing chains."""
-    for disk in domain.iterfind("devices/disk"):
-        if writable and disk.find("readonly") is not None:
-            continue
-        for source in [*disk.findall("source"), *(disk.findall("mirror/source") if writable else [])]:
-            yield source.get("file") or source.get("dev") or _volume_path(host, source)
-
-
-def _volume_path(host: Hypervisor, source: Any) -> str:
-    pool = host.pool(source.get("pool")) if source.get("volume") else None
-    volume = host.volume(pool, source.get("volume")) if pool is not None and pool.isActive() else None
-    return "" if volume is None else str(volume.path())
+def _images(domain: Any, writable: bool) -> list[Any]:
+    """Return the elements with the images of the disks of a domain, without their backing chains."""
+    writable_disks = "devices/disk[not(readonly)]"
+    return list(domain.xpath(f"{writable_disks} | {writable_disks}/mirror" if writable else "devices/disk"))

@@ -18,12 +18,13 @@ from .._core.hypervisor import Hypervisor
 from .._core.plan import Change
 from .._core.units import MIB
 from .._image.image_info import PreparedImage
-from .._storage.gate import delete_volumes
-from .._storage.state import refresh
+from .._storage.gate import trash_volumes
+from .._storage.state import pool_free, refresh
+from .._storage.trash import TEMPLATE, Deletion
 from .._template.library import Template, descriptor_name, image_name
 from .disk_source import AnySource
 from .shared_import import import_template, write_descriptor
-from .state import VolumeStamp, template_pool
+from .state import VolumeStamp
 
 
 @dataclass(frozen=True)
@@ -75,7 +76,7 @@ class ImportTemplate(Change):
         return self._template(PreparedImage(path, 0, self.source.capacity, "", self.source.source_record), path)
 
     def _free(self, host: Hypervisor) -> int:
-        return int(template_pool(host, self.pool).info()[3]) + (self.leftover.allocation if self.leftover else 0)
+        return pool_free(host, self.pool) + (self.leftover.allocation if self.leftover else 0)
 
     def _check_space(self, host: Hypervisor, image: PreparedImage) -> None:
         free = self._free(host)
@@ -157,9 +158,14 @@ class RemoveTemplate(Change):
     def difference(self) -> tuple[str, Any, Any]:
         return f"template {self.name}:{self.version}", "present", None
 
+    @property
+    def trash(self) -> str:
+        return self.pool
+
     def apply(self, host: Hypervisor) -> None:
         """Delete the descriptor first, so that no VM is created from an image that is being deleted."""
         names = [part(self.name, self.version) for part in (descriptor_name, image_name)]
-        delete_volumes(host, [f"{self.pool}/{name}" for name in names], assume_unused=self.assume_unused)
+        deletion = Deletion(TEMPLATE, f"{self.name}:{self.version}", "the template was deleted")
+        trash_volumes(host, [f"{self.pool}/{name}" for name in names], deletion, self.assume_unused)
         refresh(host.require_active_pool(self.pool))
         host.invalidate("templates")

@@ -15,7 +15,7 @@ from .._core.hypervisor import NO_STORAGE_VOL, Hypervisor, lookup_or_none
 from .._core.xml import parse_xml
 from .._libvirt.streams import download_bytes
 from .._storage.in_use import image_use
-from .._storage.state import pool_path, refresh
+from .._storage.state import free_space, pool_path, refresh
 from .._template.library import DESCRIPTOR, IMAGE, Template, descriptor_name, image_name, read_descriptor
 
 # Pool types with files as volumes, which support any name and size.
@@ -78,7 +78,7 @@ def require_writable(host: Hypervisor, name: str) -> None:
 def read_current(host: Hypervisor, pool: Any, name: str, version: str) -> TemplateState:
     """Return the state of a template in an active, refreshed pool."""
     image = host.volume(pool, image_name(name, version))
-    free = int(pool.info()[3])
+    free = free_space(host, pool)
     if image is None:
         path = f"{pool_path(host, pool.name())}/{image_name(name, version)}"
         orphan = read_template(host, pool, name, version, path)

@@ -27,7 +27,9 @@ from .._storage.changes import DeleteVolume, WriteVolume
 from .._storage.formats import record_formats
 from .._storage.gate import attaching, delete_volumes, undefine_domain
 from .._storage.kept_disks import record_kept_disks
+from .._storage.named_images import Location
 from .._storage.state import find_volume
+from .._storage.trash import Deletion
 from . import journal
 from .cloud_init import seed_image
 from .migrated import forget_migrated
@@ -301,6 +303,9 @@ class Undefine(Change):
     vm: str
     # Also keeps the TPM state, which may contain the key of an encrypted disk.
     keep_disks: bool = False
+    # The entry in the trash that gets the definition, and the autostart flag before the deletion.
+    deletion: Deletion | None = field(default=None, compare=False)
+    autostart: bool = field(default=False, compare=False)
 
     summary = "undefine VM"
     difference = ("VM", "defined", None)
@@ -317,9 +322,15 @@ class Undefine(Change):
             trees = [config_of(domain), *(snapshot.domain for snapshot in snapshots)]
             for tree in trees:
                 record_formats(host, tree)
+            if self.deletion:
+                from .definition import trash_definition
+
+                trash_definition(host, self.deletion, trees[0], snapshots, self.autostart)
             undefine_domain(host, domain, self.keep_disks)
             if self.keep_disks:
-                record_kept_disks(host, trees, journal.volumes_of(read_metadata(trees[0]), journal.SNAPSHOT))
+                listed = journal.volumes_of(read_metadata(trees[0]), journal.SNAPSHOT)
+                overlays = [path for snapshot in snapshots for path in snapshot.overlays.values()]
+                record_kept_disks(host, trees, [*map(Location.at, listed), *map(Location, overlays)])
         if host.domain(self.vm) is not None:
             raise KvmError(f"VM '{self.vm}' was started by another process during its deletion; run the play again.")
 
@@ -381,7 +392,7 @@ class DeleteIncompleteVm(Change):
         if not listed or not {*self.volumes} <= {*listed}:
             raise KvmError(f"VM '{self.vm}' was changed by another process during this run; run the play again.")
         # The creation of the VM was never completed, so the volumes are unused.
-        delete_volumes(host, self.volumes, self.vm, assume_unused=True, require_detached=True)
+        delete_volumes(host, self.volumes, self.vm, assume_unused=True)
         undefine_domain(host, domain)
 
 

@@ -16,21 +16,20 @@ from .._core.dataclass import dataclass
 from .._core.errors import KvmError, ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Change, Plan
-from .._core.xml import to_xml
 from .._domain_xml.devices.disk import Disk, source_of
 from .._domain_xml.ignition import ignition_volume
 from .._storage.changes import DeleteVolumes
-from .._storage.gate import delete_volumes
 from .._storage.kept_disks import former_vm
 from .._storage.state import VolumeState
+from .._storage.trash import VM, VOLUME, Deletion, new_id
 from .._template.library import IMAGE
 from . import journal
-from .changes import DefineVm, SetAutostart, SetMetadata, Undefine
-from .disks import listed_volume, seed_volume, volume_of
-from .guest_payloads import payload_paths
+from .changes import SetAutostart, SetMetadata, Undefine
+from .disks import listed_volume, seed_volume, volume_at, volume_of
+from .guest_payloads import payload_paths, seed_identity
 from .install.status import volumes_of
 from .plan_context import PlanContext
-from .power import PowerOff
+from .power import DefineTransient, PowerOff
 from .spec import VmSpec
 from .state import VmState
 
@@ -59,8 +58,7 @@ class DeleteKeptDisks(DeleteVolumes):
             raise KvmError(
                 f"{', '.join(changed)} was changed by another process, and was not deleted; run the play again."
             )
-        # The VM no longer exists, so its use is not ignored.
-        delete_volumes(host, self.volume_refs)
+        super().apply(host)
 
 
 def plan_delete(spec: VmSpec, state: VmState | None, context: PlanContext, plan: Plan) -> None:
@@ -75,19 +73,35 @@ def plan_delete(spec: VmSpec, state: VmState | None, context: PlanContext, plan:
 
 def _plan_vm(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> Collection[str]:
     """Plan the deletion of an existing VM; return the volumes ("pool/name") of its disks."""
-    generated = {_volume_ref(volume): volume for volume in _generated_volumes(spec, state, context)}
-    disks = {_volume_ref(volume): volume for volume in _volumes(spec, state, context, plan)}
+    generated, files, disks = (
+        {_volume_ref(volume): volume for volume in volumes}
+        for volumes in (
+            _generated_volumes(spec, state, context),
+            _snapshot_files(state, context),
+            _volumes(spec, state, context, plan),
+        )
+    )
     kept = context.deletions().volumes(with_disks=spec.remove_disks)
-    deletions = volume_deletions(spec.name, generated, {**kept, **disks}, context, plan)
+    reason = "the VM was deleted" if spec.remove_disks else "the VM was deleted without its disks"
+    deletion = deletion_of(state, reason, context)
+    deletions = volume_deletions(deletion, generated, {**kept, **files, **disks}, context, plan)
+    if not state.persistent:
+        plan.changes.append(DefineTransient(state.name))
     if state.active:
         plan.changes.append(PowerOffForDelete(spec.name, state.power))
     if deletions:
-        plan.changes += [
-            *_record_deletion(state, [ref for change in deletions for ref in change.volume_refs]),
-            *deletions,
-        ]
-    plan.changes.append(Undefine(spec.name, keep_disks=not spec.remove_disks))
+        volume_refs = [ref for change in deletions for ref in change.volume_refs]
+        plan.changes += [*_record_deletion(state, volume_refs, deletion), *deletions]
+    plan.changes.append(Undefine(spec.name, not spec.remove_disks, deletion, state.autostart))
     return disks
+
+
+def deletion_of(state: VmState, reason: str, context: PlanContext) -> Deletion:
+    """Return the entry of a VM in the trash. An interrupted deletion continues with its entry."""
+    labels = {name: state.record[name] for name in ("fleet", "project", "tags") if state.record.get(name)}
+    labels["uuid"] = state.config.findtext("uuid")
+    labels.update(seed_identity(state.config, context))
+    return Deletion(VM, state.name, reason, state.name, labels, journal.trash_id(state.record) or new_id())
 
 
 def _plan_kept_disks(vm: str, context: PlanContext, plan: Plan, planned: Collection[str]) -> None:
@@ -100,28 +114,37 @@ def _plan_kept_disks(vm: str, context: PlanContext, plan: Plan, planned: Collect
             break
         plan.warnings += [f"kept {kept.pop(ref)}: {reason.rstrip('.')}." for ref, reason in in_use.items()]
     if kept:
-        plan.changes.append(DeleteKeptDisks(tuple(kept), vm, False, tuple(kept.values())))
+        deletion = Deletion(VOLUME, next(iter(kept)).partition("/")[2], "the disks of a deleted VM were deleted", vm)
+        plan.changes.append(DeleteKeptDisks(tuple(kept), vm, False, deletion, tuple(kept.values())))
 
 
 def volume_deletions(
-    vm: str, generated: dict[str, VolumeState], disks: dict[str, VolumeState], context: PlanContext, plan: Plan
+    deletion: Deletion,
+    generated: dict[str, VolumeState],
+    disks: dict[str, VolumeState],
+    context: PlanContext,
+    plan: Plan,
 ) -> list[DeleteVolumes]:
-    """Return the changes that delete the volumes of a VM. No other volume can depend on the `generated` ones."""
+    """Return the changes that delete the volumes of a VM. The `disks` go to the trash.
+
+    No other volume can depend on the `generated` ones.
+    """
+    vm = deletion.vm
     deletable = _deletable(vm, generated, disks, context, plan)
-    groups = ([ref for ref in deletable if ref in generated], [ref for ref in deletable if ref not in generated])
-    changes = [DeleteVolumes(tuple(refs), vm, assume_unused=unused) for refs, unused in zip(groups, (True, False))]
+    changes = [
+        DeleteVolumes(tuple(ref for ref in deletable if ref in generated), vm, assume_unused=True),
+        DeleteVolumes(tuple(ref for ref in deletable if ref not in generated), vm, deletion=deletion),
+    ]
     return [change for change in changes if change.volume_refs]
 
 
-def _record_deletion(state: VmState, volume_refs: Sequence[str]) -> Iterator[Change]:
-    """Yield the changes that make the deletion resumable."""
-    if not state.persistent:
-        yield DefineVm(state.name, to_xml(state.config), "define VM", "until its volumes are deleted")
+def _record_deletion(state: VmState, volume_refs: Sequence[str], deletion: Deletion) -> Iterator[Change]:
+    """Yield the changes that make the deletion resumable. The gate only accepts the volumes in the journal."""
     if state.autostart:
         yield SetAutostart(state.name, False)
     if sorted(volume_refs) != journal.volumes_of(state.record, journal.DELETE):
         summary = f"record volumes to delete: {', '.join(volume_refs)}"
-        entries = journal.with_volumes(state.record, journal.DELETE, volume_refs)
+        entries = journal.with_volumes(state.record, journal.DELETE, volume_refs, trash=deletion.id)
         yield SetMetadata(state.name, "journal", None, entries, summary)
 
 
@@ -145,17 +168,20 @@ def _volumes(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> 
 
 
 def _generated_volumes(spec: VmSpec, state: VmState, context: PlanContext) -> Iterator[VolumeState]:
-    """Yield the volumes that only this VM uses: the seed, the Ignition configuration, the installer, and the memory and
-    the state files in its snapshots.
-    """
+    """Yield the volumes without guest data: the seed, the Ignition configuration, and the installer."""
     names = (seed_volume(spec.name), ignition_volume(spec.name))
     payloads = map(context.volume_at, payload_paths(state.config))
     yield from (volume for volume in payloads if volume and volume.name in names)
     installer = volumes_of(state.record.get("installation") or {})
+    yield from filter(None, (listed_volume(volume_ref, context) for volume_ref in installer))
+
+
+def _snapshot_files(state: VmState, context: PlanContext) -> Iterator[VolumeState]:
+    """Yield the memory and the state files of snapshots. They are of no use without the VM."""
     snapshots = context.snapshots(state.name)
-    listed = [*installer, *(snapshot.state_volume for snapshot in snapshots if snapshot.state_volume)]
+    listed = [snapshot.state_volume for snapshot in snapshots if snapshot.state_volume]
     yield from filter(None, (listed_volume(volume_ref, context) for volume_ref in listed))
-    yield from filter(None, (context.volume_at(snapshot.memory_file) for snapshot in snapshots if snapshot.memory_file))
+    yield from filter(None, (volume_at(snapshot.memory_file, context) for snapshot in snapshots))
 
 
 def _disk_volumes(state: VmState, context: PlanContext, plan: Plan) -> Iterator[VolumeState]:
@@ -170,11 +196,13 @@ def _disk_volumes(state: VmState, context: PlanContext, plan: Plan) -> Iterator[
 
 def _snapshot_images(state: VmState, context: PlanContext) -> Iterator[VolumeState]:
     """Yield the images that only snapshots need."""
-    external = (snapshot for snapshot in context.snapshots(state.name) if snapshot.is_external)
+    external = [snapshot for snapshot in context.snapshots(state.name) if snapshot.is_external]
+    # The overlay has the latest content of a disk that was detached.
+    overlays = (volume_at(path, context) for snapshot in external for path in snapshot.overlays.values())
     disks = [(node, _volume(node, context)) for snapshot in external for node in snapshot.disks.values()]
     volumes = [volume for node, volume in disks if not _reason_to_keep(node, volume)]
     listed = (listed_volume(volume_ref, context) for volume_ref in journal.volumes_of(state.record, journal.SNAPSHOT))
-    yield from filter(None, (*volumes, *listed))
+    yield from filter(None, (*volumes, *overlays, *listed))
 
 
 def _volume(node: Any, context: PlanContext) -> VolumeState | None:
@@ -219,7 +247,7 @@ def _deletable(
     candidates = {**disks, **generated}
     while True:
         deleted = {*candidates, *deletions.deleted}
-        uses = {ref: context.use_of(volume.path, vm, deleted) for ref, volume in candidates.items()}
+        uses = {ref: context.use_of(volume.path, vm, {vm, *deleted}) for ref, volume in candidates.items()}
         in_use = {ref: use.reason for ref, use in uses.items() if use.users or (use.doubts and ref not in generated)}
         if not in_use:
             break
@@ -227,7 +255,7 @@ def _deletable(
         for ref, reason in in_use.items():
             volume = candidates.pop(ref)
             deletions.keep(ref, volume, ref in generated, plan, f"kept {volume.path}: {reason.rstrip('.')}.")
-    if any(context.use_of(volume.path, vm, candidates).users for volume in candidates.values()):
+    if any(context.use_of(volume.path, vm, {vm, *candidates}).users for volume in candidates.values()):
         plan.turn = len(deletions.deleted)
     deletions.add_deleted(vm, candidates)
     return list(candidates)

@@ -9,6 +9,7 @@ _domain_xml/devices/disk.py defines the options that select the source of an ima
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import count
 from typing import Callable
 
 from .._core.dataclass import dataclass
@@ -173,13 +174,25 @@ def _new_volume(
     """
     pool, context = request.pool, request.context
     directory = new_volume_directory(request.label, pool, image_format, context)
-    name = f"{request.vm}-{request.disk.name}.{image_format}"
+    name = _volume_name(request, image_format)
     change, need = create(name)
     pool_type = context.pool_type(pool)
     if pool_type is not None and pool_type.preallocated:
         need = max(need, int(request.disk.extra.get("size", 0)))
     path, volume_ref = f"{directory}/{name}", f"{pool}/{name}"
     return ProvisionedDisk(request.disk, path, image_format, context.disk_kind(pool), change, volume_ref, need)
+
+
+def _volume_name(request: DiskRequest, image_format: str) -> str:
+    """Return the name of a new volume. It gets a number if a snapshot of the VM needs the volume of an earlier disk."""
+    context, stem = request.context, f"{request.vm}-{request.disk.name}"
+    name = f"{stem}.{image_format}"
+    volume = context.volume(request.pool, name)
+    disks = (node for snapshot in context.snapshots(request.vm) for node in snapshot.disks.values()) if volume else ()
+    if volume is None or context.image_of(volume.path) not in map(context.image_of, disks):
+        return name
+    names = (f"{stem}-{number}.{image_format}" for number in count(2))
+    return next(name for name in names if not context.volume_exists(request.pool, name))
 
 
 def new_volume_directory(label: str, pool: str, image_format: str, context: PlanContext) -> str:

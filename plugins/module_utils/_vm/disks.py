@@ -15,6 +15,7 @@ from .._core.units import MIB, format_size
 from .._domain_xml.devices.cdrom import Cdrom, Floppy, RemovableDrive
 from .._domain_xml.devices.device import SEED, DeviceSpec
 from .._domain_xml.devices.disk import CREATE_ONLY, ROOT, Disk, format_of, image_location, source_of
+from .._domain_xml.ignition import ignition_volume
 from .._storage.changes import ResizeVolume
 from .._storage.formats import read_as
 from .._storage.pool_volumes import check_resize_support
@@ -126,6 +127,11 @@ def seed_volume(vm: str) -> str:
     return f"{vm}-{SEED}.iso"
 
 
+def is_generated(vm: str, volume_ref: str) -> bool:
+    """Return whether a volume ("pool/name") is the seed or the Ignition file of a VM. These never go to the trash."""
+    return volume_ref.partition("/")[2] in (seed_volume(vm), ignition_volume(vm))
+
+
 def plan_resize(spec: VmSpec, disk: DeviceSpec, node: Any, running: str | None, context: PlanContext) -> list[Change]:
     """Return the changes that resize the image of an attached disk.
 
@@ -154,14 +160,19 @@ def volume_of(node: Any, context: PlanContext) -> VolumeState | None:
     """Return the volume of a disk, read in the format of the disk, or None if it is in no active pool."""
     source = image_location(node)
     has_volume = "volume" in source
-    volume = context.volume(source["pool"], source["volume"]) if has_volume else _volume_at(source_of(node), context)
+    volume = context.volume(source["pool"], source["volume"]) if has_volume else volume_at(source_of(node), context)
     return read_as(volume, format_of(node) or "raw") if volume else None
 
 
-def _volume_at(path: str, context: PlanContext) -> VolumeState | None:
-    """Return the volume at a path, even if libvirt has not detected it yet, such as the overlay of a snapshot."""
+def volume_at(path: str, context: PlanContext) -> VolumeState | None:
+    """Return the volume at a path, even if libvirt knows it by another path, or has not detected it yet."""
     volume = context.volume_at(path)
-    return volume or next((volume for volume in context.all_volumes() if volume.path == path), None)
+    if volume or not path:
+        return volume
+    image = context.image_of(path)
+    same = [volume for volume in context.all_volumes() if context.image_of(volume.path) == image]
+    # Other volumes can be links to the file.
+    return min(same, key=lambda volume: volume.path != image, default=None)
 
 
 def _check_immutable(vm: str, disk: DeviceSpec, node: Any) -> None:
@@ -216,7 +227,7 @@ def _images(node: Any, volume: VolumeState | None, context: PlanContext) -> Iter
     while volume and volume.backing and volume.backing.path not in seen:
         path, image_format = volume.backing.path, volume.backing.format
         seen.add(path)
-        backing = _volume_at(path, context)
+        backing = volume_at(path, context)
         volume = read_as(backing, image_format) if backing else None
         if not path.endswith(IMAGE):
             yield {"path": path, "format": image_format, **_location(volume)}
@@ -244,7 +255,7 @@ def unreferenced_volumes(vm: str, volume_refs: Sequence[str], context: PlanConte
     unused = []
     for volume_ref in volume_refs:
         volume = listed_volume(volume_ref, context)
-        users = context.use_of(volume.path, vm, detached=True).users if volume else ()
+        users = context.use_of(volume.path, vm).users if volume else ()
         if users:
             plan.warnings.append(f"kept volume {volume_ref} of an interrupted run: it is used by {', '.join(users)}.")
         else:

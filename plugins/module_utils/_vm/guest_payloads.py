@@ -21,7 +21,7 @@ from .._domain_xml.devices.device import SEED, SEED_TITLE, DeviceSpec
 from .._domain_xml.devices.disk import seed_disk, source_of
 from .._domain_xml.ignition import IGNITION, TITLE, ignition_path, ignition_volume
 from .._domain_xml.live_methods import REQUIRES_RESTART
-from .._storage.changes import WriteVolume
+from .._storage.changes import AT_ONCE, WriteVolume
 from .changes import DeleteDetached, WriteSeed
 from .cloud_init import CloudInit, instance_id_of, seed_files
 from .disk_backends import ProvisionedDisk, new_volume_directory
@@ -192,7 +192,7 @@ def _plan_write(
     if path and context.has_content(path, payload.content):
         return path
     # A VM that was copied by its XML still uses the volume of the original VM, and needs its own.
-    if path and not context.use_of(path, spec.name).users:
+    if path and not context.use_of(path, spec.name, [spec.name]).users:
         prepared.changes.append(_rewrite(spec, state, payload, path, context))
         return path
     volume = new_payload(spec, payload, default_pool(spec, state.config, context), context)
@@ -226,8 +226,8 @@ def _plan_removal(state: VmState, title: str, path: str, context: PlanContext, p
             f"VM '{state.name}' is {state.power} and needs its {title}; set state to stopped or restarted to delete it."
         )
     volume = context.volume_at(path)
-    if volume and not context.use_of(path, state.name).users:
-        prepared.cleanup.append(DeleteDetached(volume.pool, volume.name, state.name, assume_unused=True))
+    if volume and not context.use_of(path, state.name, [state.name]).users:
+        prepared.cleanup.append(DeleteDetached(volume.pool, volume.name, state.name, True, AT_ONCE))
     return ""
 
 
@@ -235,3 +235,24 @@ def payload_paths(domain: Any) -> Sequence[str]:
     """Return the paths of the cloud-init seed and the Ignition configuration of a domain."""
     drive = seed_disk(domain)
     return [path for path in (source_of(drive) if drive is not None else "", ignition_path(domain)) if path]
+
+
+def seed_identity(domain: Any, context: PlanContext) -> dict[str, str]:
+    """Return the instance ID and the host name in the seed of a domain. Unlike the rest of it, they are no secrets."""
+    drive = seed_disk(domain)
+    meta_data = None if drive is None else context.file_in(source_of(drive), "meta-data")
+    try:
+        values = json.loads(meta_data or "")
+        return {"instance_id": str(values["instance-id"]), "hostname": str(values["local-hostname"])}
+    except (ValueError, KeyError, TypeError):
+        return {}
+
+
+def empty_payloads(domain: Any, identity: Mapping[str, Any]) -> dict[str, Payload]:
+    """Return payloads without settings for a domain, by path. With its `seed_identity`, the guest sees no change."""
+    vm, drive = domain.findtext("name"), seed_disk(domain)
+    config = CloudInit(hostname=identity.get("hostname"), instance_id=identity.get("instance_id"))
+    seed = Payload(vm, SEED, SEED_TITLE, seed_volume(vm), seed_files(config, vm, domain.findtext("uuid")))
+    ignition = Payload(vm, IGNITION, TITLE, ignition_volume(vm), '{"ignition": {"version": "3.0.0"}}')
+    payloads = {"" if drive is None else source_of(drive): seed, ignition_path(domain): ignition}
+    return {path: payload for path, payload in payloads.items() if path}

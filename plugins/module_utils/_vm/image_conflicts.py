@@ -67,7 +67,7 @@ def _written(disk: Any) -> bool:
 def _use(disk: Any, context: PlanContext) -> DiskUse:
     target = disk.find("target")
     name = name_of(disk, target.get("dev", "") if target is not None else "")
-    return DiskUse(context.image_of(disk.find("source")), name, _written(disk), disk.find("shareable") is not None)
+    return DiskUse(context.image_of(disk), name, _written(disk), disk.find("shareable") is not None)
 
 
 def _check_same_vm(vm: str, use: DiskUse, uses: Iterable[DiskUse]) -> None:

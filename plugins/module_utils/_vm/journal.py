@@ -58,10 +58,17 @@ def volumes_of(record: Mapping[str, Any], operation: str) -> list[str]:
     return sorted(entry["volume"] for entry in entries_of(record, operation))
 
 
-def with_volumes(record: Mapping[str, Any], operation: str, volume_refs: Iterable[str]) -> list[Entry] | None:
+def with_volumes(
+    record: Mapping[str, Any], operation: str, volume_refs: Iterable[str], **more: Any
+) -> list[Entry] | None:
     """Return the journal in the metadata of a VM, with these volumes for an operation instead of the current ones."""
     others = [entry for entry in record.get("journal") or () if entry["operation"] != operation]
-    return [*others, *({"operation": operation, "volume": volume_ref} for volume_ref in volume_refs)] or None
+    return [*others, *({"operation": operation, "volume": volume_ref, **more} for volume_ref in volume_refs)] or None
+
+
+def trash_id(record: Mapping[str, Any]) -> str:
+    """Return the entry in the trash that an interrupted deletion has begun, or ""."""
+    return next((entry["trash"] for entry in entries_of(record, DELETE) if entry.get("trash")), "")
 
 
 def is_incomplete(record: Mapping[str, Any]) -> bool:

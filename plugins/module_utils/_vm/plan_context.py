@@ -27,6 +27,7 @@ from .._libvirt.pool_types import POOL_TYPES, PoolType
 from .._network.ports import Port, read_port
 from .._osinfo.requirements import OsRequirements, os_requirements
 from .._storage.formats import known_format
+from .._storage.identity import Identities
 from .._storage.in_use import Use, image_use
 from .._storage.kept_disks import kept_disks
 from .._storage.state import (
@@ -184,13 +185,13 @@ class PlanContext:
         """Return the volumes of all active pools, including those that other programs created."""
         return self._host.cached("volumes", lambda: list(active_volumes(self._host)))
 
-    def use_of(self, path: str, vm: str = "", without: Collection[str] = (), detached: bool = False) -> Use:
-        """Return the users of an image, except for the VM that owns it and the volumes ("pool/name") in `without`.
+    def use_of(self, path: str, vm: str = "", without: Collection[str] = ()) -> Use:
+        """Return the users of an image, except for the VMs and the volumes ("pool/name") in `without`.
 
-        `path` can also be a result of `image_of`. The users include VMs to which this run attaches the image. If
-        `detached` is true, the VM is ignored only if none of its disks uses the image any more.
+        `path` can also be a result of `image_of`. The users include other VMs to which this run attaches the image. The
+        owner `vm` counts, unless only its metadata refers to the image.
         """
-        return image_use(self._host).use_of(path, vm, without, detached)
+        return image_use(self._host).use_of(path, vm, without)
 
     def pool_at(self, directory: str) -> str:
         """Return the active pool with this directory, or "" if there is none."""
@@ -217,13 +218,14 @@ class PlanContext:
         domain = self._host.domain(vm)
         return domain is not None and bool(domain.memoryStats().get("last_update"))
 
-    def image_of(self, source: Any) -> str:
-        """Return the canonical name of the image in the source element of a disk, or "" if it is unknown."""
-        return image_use(self._host).image_of(source)
+    def image_of(self, image: Any) -> str:
+        """Return the identity of the image of a disk, or of the image at a path. It is "" if there is none."""
+        identities: Identities = self._host.cached("identities", lambda: Identities(self._host))
+        return identities.of(image)
 
     def claim(self, vm: str, images: Iterable[str]) -> None:
         """Register a VM as a user of existing images for the rest of the run."""
-        for image in map(image_use(self._host).name_of, images):
+        for image in map(self.image_of, images):
             if not self._host.is_local or not image.startswith("/") or os.path.exists(image):
                 self._host.claims.setdefault(image, set()).add(vm)
 

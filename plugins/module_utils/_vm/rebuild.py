@@ -23,8 +23,9 @@ from .._domain_xml.devices.device import DeviceSpec
 from .._domain_xml.devices.disk import ROOT, Disk, boot_disk, image_source, set_disk_source, source_of
 from .._domain_xml.metadata import edit_metadata
 from .._storage.changes import DeleteVolume
-from .._storage.formats import disk_path, record_formats
+from .._storage.formats import record_formats
 from .._storage.gate import attaching
+from .._storage.identity import path_of
 from .._storage.kept_disks import record_kept_images
 from .._storage.state import VolumeState
 from .._template.library import Template
@@ -36,6 +37,8 @@ from .image_conflicts import check_image_conflicts
 from .plan_context import PlanContext
 from .spec import VmSpec
 from .state import VmState, config_of, require_domain
+
+_REASON = "it was the root disk before a rebuild"
 
 
 @dataclass(frozen=True)
@@ -72,7 +75,7 @@ class ReplaceRootDisk(Change):
             raise KvmError(f"VM '{self.vm}' was started by another process during this run; run the play again.")
         config = config_of(domain)
         record_formats(host, config)
-        replaced = disk_path(host, boot_disk(Disk.nodes(config)))
+        replaced = path_of(host, boot_disk(Disk.nodes(config)))
         self.edit(config)
         with attaching(host, self.vm):
             host.connection.defineXML(to_xml(config))
@@ -148,7 +151,11 @@ def _replace_root_disk(
         entries = journal.with_volumes(state.record, journal.UPDATE, [disk.volume_ref])
         note = f"record new volumes: {disk.volume_ref}"
         plan.changes += [SetMetadata(spec.name, "journal", None, entries, note), disk.change]
-    plan.changes += [*stop, change, *(DeleteDetached.at(volume_ref, spec.name) for volume_ref in obsolete)]
+    plan.changes += [
+        *stop,
+        change,
+        *(DeleteDetached.at(volume_ref, spec.name, reason=_REASON) for volume_ref in obsolete),
+    ]
     edit_metadata(config, {"journal": journal.with_volumes(state.record, journal.UPDATE, ())})
     rebuilt = replace(state, config=config)
     if not spec.keep_previous:
@@ -211,7 +218,7 @@ def _previous_volumes(
     volume = listed_volume(volume_ref, context) if volume_ref else None
     if volume is None:
         return []
-    reason = context.use_of(volume.path, spec.name, detached=is_replaced).reason
+    reason = context.use_of(volume.path, spec.name, [] if is_replaced else [spec.name]).reason
     if any(_selects(disk, volume, context) for disk in spec.devices.get("disks", ())):
         reason = f"it is used by {spec.name}"
     if reason:
@@ -237,6 +244,6 @@ def _delete_previous(
     volumes = _previous_volumes(spec, state, context, plan, is_replaced)
     note = f"forget the root disk of template {previous['template']}"
     return [
-        *(DeleteVolume.at(volume_ref, spec.name) for volume_ref in volumes),
+        *(DeleteVolume.at(volume_ref, spec.name, reason=_REASON) for volume_ref in volumes),
         SetMetadata(spec.name, "previous", None, None, note),
     ]

@@ -17,10 +17,10 @@ from .._core.errors import KvmError, ValidationError
 from .._core.plan import Plan
 from .._domain_xml.devices.disk import source_of
 from .._domain_xml.metadata import edit_metadata
-from .._storage.changes import DeleteVolume
+from .._storage.changes import AT_ONCE, DeleteVolume
 from . import journal
 from .changes import DeleteIncompleteVm, SetMetadata, Undefine
-from .disks import unreferenced_volumes
+from .disks import is_generated, unreferenced_volumes
 from .plan_context import PlanContext
 from .power import PowerOff, PowerTransition
 from .spec import VmSpec
@@ -92,9 +92,10 @@ def _complete_deletion(state: VmState, context: PlanContext, plan: Plan) -> bool
         plan.changes.append(SetMetadata(state.name, "journal", None, remaining, note))
         plan.warnings.append("an interrupted run was deleting it, and may have disabled its autostart.")
         return False
-    from .delete import volume_deletions
+    from .delete import deletion_of, volume_deletions
 
-    plan.changes += [*volume_deletions(state.name, {}, existing, context, plan), Undefine(state.name)]
+    deletion = deletion_of(state, "an interrupted deletion of the VM was completed", context)
+    plan.changes += [*volume_deletions(deletion, {}, existing, context, plan), Undefine(state.name, False, deletion)]
     return True
 
 
@@ -111,11 +112,13 @@ def _undo_creation(state: VmState, volumes: list[str], context: PlanContext, pla
 
 
 def _undo_update(state: VmState, volumes: list[str], context: PlanContext, plan: Plan) -> list[str]:
-    """Plan to delete volumes that are not attached to the VM. Return them. No guest has used them as a disk."""
+    """Plan to delete volumes that are not attached to the VM. Return them. One may be an earlier root disk."""
     attached = {source_of(node).rpartition("/")[2] for node in state.config.iterfind("devices/disk")}
     detached = [volume_ref for volume_ref in volumes if volume_ref.partition("/")[2] not in attached]
     unused = unreferenced_volumes(state.name, detached, context, plan)
-    plan.changes += [DeleteVolume.at(volume_ref, state.name, assume_unused=True) for volume_ref in unused]
+    for volume_ref in unused:
+        reason = AT_ONCE if is_generated(state.name, volume_ref) else "an interrupted update left it"
+        plan.changes.append(DeleteVolume.at(volume_ref, state.name, True, reason))
     before, after = state.record["journal"], journal.with_volumes(state.record, journal.UPDATE, ())
     note = "clear the list of volumes of an interrupted run"
     plan.changes.append(SetMetadata(state.name, "journal", before, after, note))

@@ -164,7 +164,7 @@ def fleet_options() -> dict[str, Any]:
             },
         },
         **assumed_option(),
-        **deletion_options("other_hosts"),
+        **deletion_options("other_hosts", "trash_days"),
     }
 
 

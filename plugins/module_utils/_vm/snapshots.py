@@ -22,8 +22,8 @@ from . import journal
 _REDEFINE, _CURRENT = 1, 2  # virDomainSnapshotCreateFlags
 _SECURE = 1  # VIR_DOMAIN_SNAPSHOT_XML_SECURE
 _TOPOLOGICAL = 1024  # VIR_DOMAIN_SNAPSHOT_LIST_TOPOLOGICAL
-# Suffix of the volume with the firmware variables and the TPM state.
-STATE_SUFFIX = ".state"
+# Suffixes of the volume with the memory, and of the one with the firmware variables and the TPM state.
+MEMORY_SUFFIX, STATE_SUFFIX = ".memory", ".state"
 
 
 @dataclass(frozen=True)
@@ -79,11 +79,6 @@ class Snapshot:
         excluded = {disk.get("name") for disk in self.xml.iterfind("disks/disk[@snapshot='no']")}
         nodes = (node for node in self.xml.iterfind("domain/devices/disk") if target_of(node) not in excluded)
         return {target_of(node): node for node in nodes if source_of(node) and node.find("readonly") is None}
-
-    @property
-    def images(self) -> dict[str, str]:
-        """Return the images with the content of the disks, by target."""
-        return {target: source_of(node) for target, node in self.disks.items()}
 
     @property
     def volumes(self) -> list[str]:

@@ -19,6 +19,11 @@ from .._storage.remote_files import temporary_pool
 _TPM_STATE = "/var/lib/libvirt/swtpm"
 
 
+def has_state_files(domain: Any) -> bool:
+    """Return whether a domain XML has firmware variables or a TPM."""
+    return bool(domain.xpath("os/nvram | os[@firmware='efi'] | devices/tpm"))
+
+
 def read_state_files(domain: Any) -> dict[str, bytes]:
     """Return the content of the existing state files of a VM by path. `domain` is its XML."""
     return {file: _read(file) for file in _state_files(domain) if file and os.path.exists(file)}
@@ -57,5 +62,5 @@ def write_state_files(host: Hypervisor, domain: Any, contents: Mapping[str, byte
             raise KvmError(f"VM '{vm}': {file} is not one of its state files, so it was not written.")
         folder, name = os.path.split(file)
         with temporary_pool(host, f"kvmops-state.{vm}", folder) as pool:
-            delete_volumes(host, [f"{pool}/{name}"], vm, assume_unused=True)
+            delete_volumes(host, [f"{pool}/{name}"], vm, assume_unused=True, replacing=True)
             fill_volume(host, create_volume(host, pool, volume_xml(name, len(content), "raw", mode="0600")), content)

@@ -10,7 +10,7 @@ from .._core.plan import Change, Plan
 from .._core.units import MIB, format_size
 from .._image.image_ref import ImageRef
 from .._image.preallocation import ALLOCATES_ALL, check_preallocation
-from .._storage.changes import CreateVolume, DeleteVolume, ResizeVolume, UploadVolume
+from .._storage.changes import AT_ONCE, CreateVolume, DeleteVolume, ResizeVolume, UploadVolume
 from .._storage.cloning import CloneVolume
 from .._storage.formats import opened_as
 from .._storage.markers import marker_name
@@ -26,7 +26,9 @@ from .wiping import WipeVolume
 
 def plan_volume(spec: VolumeSpec, current: VolumeState | None, context: VolumeContext) -> Plan:
     # These copies were never complete.
-    cleanup = [DeleteVolume(spec.ref.pool, name, assume_unused=True) for name in context.incomplete_copies]
+    cleanup = [
+        DeleteVolume(spec.ref.pool, name, assume_unused=True, reason=AT_ONCE) for name in context.incomplete_copies
+    ]
     return Plan(str(spec.ref), [*cleanup, *_changes(spec, current, context)])
 
 
@@ -93,8 +95,13 @@ def _plan_delete(spec: VolumeSpec, current: VolumeState | None, context: VolumeC
         _check_unused(spec, "cannot be deleted", context)
     ref, confirmed = spec.ref, spec.assume_unused or context.incomplete
     wipe: list[Change] = [WipeVolume(ref.pool, ref.name, spec.wipe, confirmed)] if spec.wipe else []
-    delete: list[Change] = [] if current is None else [*wipe, DeleteVolume(ref.pool, ref.name, assume_unused=confirmed)]
-    return delete + ([DeleteVolume(ref.pool, marker_name(ref.name))] if context.incomplete else [])
+    reason = AT_ONCE if spec.wipe or context.incomplete else "the volume was deleted"
+    delete: list[Change] = [] if current is None else [*wipe, DeleteVolume(ref.pool, ref.name, "", confirmed, reason)]
+    return delete + _delete_marker(ref, context)
+
+
+def _delete_marker(ref: VolumeRef, context: VolumeContext) -> list[Change]:
+    return [DeleteVolume(ref.pool, marker_name(ref.name), reason=AT_ONCE)] if context.incomplete else []
 
 
 def _plan_download(
@@ -177,17 +184,17 @@ def _plan_create(spec: VolumeSpec, current: VolumeState | None, context: VolumeC
     check_no_marker(ref.name)
     # The existing volume was never complete.
     replace = current is not None and not spec.image
-    delete_old: list[Change] = [DeleteVolume(ref.pool, ref.name, assume_unused=True)] if replace else []
+    delete_old: list[Change] = [DeleteVolume(ref.pool, ref.name, assume_unused=True, reason=AT_ONCE)] if replace else []
     _check_secret(spec, context)
     if spec.image:
-        return _plan_upload(spec, spec.image, context)
+        return _plan_upload(spec, spec.image, context, current is not None and not context.incomplete)
     if spec.source:
         return [*delete_old, _clone(spec, spec.source, context)]
     create = _create_empty_or_linked(spec, context)
     if spec.preallocation == "full":
         return [*delete_old, WithIncompleteMarker(create, ref.pool, ref.name)]
     # The marker of the replaced volume is deleted as well.
-    return [*delete_old, create, *([DeleteVolume(ref.pool, marker_name(ref.name))] if context.incomplete else [])]
+    return [*delete_old, create, *_delete_marker(ref, context)]
 
 
 def _check_secret(spec: VolumeSpec, context: VolumeContext) -> None:
@@ -253,12 +260,12 @@ def _clone(spec: VolumeSpec, source: VolumeRef, context: VolumeContext) -> Chang
     return WithIncompleteMarker(clone, ref.pool, ref.name)
 
 
-def _plan_upload(spec: VolumeSpec, image: ImageRef, context: VolumeContext) -> list[Change]:
+def _plan_upload(spec: VolumeSpec, image: ImageRef, context: VolumeContext, replaces: bool) -> list[Change]:
     ref = spec.ref
     _check_volume_support(spec, image.format, context)
     _check_space(spec, spec.capacity or image.size, context)
     confirmed = spec.assume_unused or context.incomplete
-    upload = UploadVolume(ref.pool, ref.name, image.file or "", image.size, image.format, assume_unused=confirmed)
+    upload = UploadVolume(ref.pool, ref.name, image.file or "", image.size, image.format, None, confirmed, replaces)
     changes: list[Change] = [upload]
     if spec.capacity not in (None, image.size):
         changes.append(ResizeVolume(ref.pool, ref.name, image.size, spec.capacity, image.format))

@@ -19,6 +19,7 @@ from lxml import etree
 NAME = os.environ.get("KVMOPS_LAB_NAME", "kvmops")
 SSH = f"/run/{NAME}-lab/ssh"
 HOSTS = ("h1", "h2", "h3")
+TRASH = ".kvmops-trash"
 _BOOT_ID = "/proc/sys/kernel/random/boot_id"
 
 _CONFIG = libvirt.VIR_DOMAIN_XML_INACTIVE | libvirt.VIR_DOMAIN_XML_SECURE
@@ -131,7 +132,7 @@ def volume_names(pool: Any) -> list[str]:
     if not pool.isActive():
         return []
     pool.refresh()
-    return [f"{pool.name()}/{name}" for name in pool.listVolumes()]
+    return [f"{pool.name()}/{name}" for name in pool.listVolumes() if name != TRASH]
 
 
 def domain_dump(domain: Any) -> tuple[Any, ...]:
@@ -148,6 +149,7 @@ def network_dump(network: Any) -> tuple[Any, ...]:
 def pool_dump(pool: Any) -> tuple[Any, ...]:
     """Return the configuration, state, autostart flag, and volumes of a pool."""
     volumes = [volume_dump(volume) for volume in pool.listAllVolumes()] if pool.isActive() else []
+    volumes = [volume for volume in volumes if volume[0] != TRASH]
     config = etree.fromstring(pool.XMLDesc(libvirt.VIR_STORAGE_XML_INACTIVE))
     for element in ("capacity", "allocation", "available"):
         config.remove(config.find(element))

@@ -65,9 +65,19 @@ ALLOWED: dict[str, set[str]] = {
     "snapshots, whose images are removed separately, or are part of the images that the VM uses": {
         "module_utils/_snapshot/changes.py:apply delete",
     },
+    "the trash, into which only the gate moves images": {
+        "module_utils/_storage/trash_changes.py:_write open",
+        "module_utils/_storage/trash_changes.py:_write os.replace",
+        "module_utils/_storage/trash_changes.py:move_in os.rename",
+        "module_utils/_storage/trash_changes.py:move_out os.rename",
+        "module_utils/_storage/trash_changes.py:remove_part shutil.rmtree",
+    },
+    "a file that is opened only to lock it": {
+        "module_utils/_storage/image_locks.py:_refuses_lock open",
+    },
     "an archive or XML in memory": {
         "module_utils/_vm/nic_traffic.py:_with_peak build",
-        "module_utils/_snapshot/create.py:_write_state open",
+        "module_utils/_snapshot/state_archive.py:write_state open",
     },
     "definitions of pools, networks, filters, and snapshots, without data": {
         "module_utils/_migration/record.py:write_record delete",
@@ -118,7 +128,7 @@ class DestructiveCallFinder(ast.NodeVisitor):
 
     def visit_With(self, node: ast.With) -> None:
         calls = (item.context_expr for item in node.items)
-        is_guard = any(isinstance(call, ast.Call) and _name(call.func) == "unused" for call in calls)
+        is_guard = any(isinstance(call, ast.Call) and _name(call.func) in ("unused", "committing") for call in calls)
         self._visit_block(node, self.function, self.guarded or is_guard)
 
     def visit_ImportFrom(self, node: ast.ImportFrom) -> None:

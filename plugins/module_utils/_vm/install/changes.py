@@ -189,5 +189,5 @@ class CleanUpInstaller(Change):
     def apply(self, host: Hypervisor) -> None:
         """Delete the volumes, then remove them from the metadata."""
         # The volumes were created for this installation, so nothing else uses them.
-        delete_volumes(host, self.volumes, self.vm, assume_unused=True)
+        delete_volumes(host, self.volumes, self.vm, assume_unused=True, replacing=True)
         SetMetadata(self.vm, "installation", None, None).apply(host)

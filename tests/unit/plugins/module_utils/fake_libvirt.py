@@ -56,13 +56,24 @@ class FakeImageUse:
         self.users: dict[str, list[str]] = {}
         self.doubts: list[str] = []
         self.queries: list[str] = []
+        self.only_as_medium: set[str] = set()
+        self.being_deleted: set[str] = set()
 
     def known_users(self, path: str) -> set[str]:
         return {*self.users.get(path, ())}
 
-    def use_of(self, path: str, vm: str = "", without: Collection[str] = (), left: bool = False) -> Use:
+    def use_of(self, path: str, vm: str = "", without: Collection[str] = ()) -> Use:
         self.queries.append(path)
-        return Use(sorted(self.known_users(path) - {vm, *without}), self.doubts)
+        return Use(sorted(self.known_users(path) - {*without}), self.doubts)
+
+    def is_released(self, path: str, vm: str) -> bool:
+        return vm in self.being_deleted
+
+    def has_data_of(self, path: str, vm: str) -> bool:
+        return vm not in self.only_as_medium
+
+    def backing_chain(self, path: str) -> list[str]:
+        return []
 
 
 class FakeStream:

@@ -59,7 +59,7 @@ def test_disks_are_moved_and_then_unchanged(call: Call) -> None:
     assert disk_volumes(checked) == {"a": "default-pool/a.raw", "b": "default-pool/b.raw"}, "check mode changes nothing"
     moved = call(**options)
     assert (moved["plan"], moved["diff"]) == (checked["plan"], checked["diff"])
-    assert [(line["name"], line["summary"]) for line in moved["plan"]] == [
+    assert [(line["name"], line["summary"].partition(" (cannot be undone: ")[0]) for line in moved["plan"]] == [
         (name, line)
         for name in "ab"
         for line in (

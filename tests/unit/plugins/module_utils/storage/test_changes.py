@@ -92,7 +92,7 @@ def test_resize_missing_volume() -> None:
 
 @pytest.mark.parametrize(("size", "calls"), [(GIB - 1, [RESIZED]), (GIB, []), (2 * GIB, [])])
 def test_clone_extends_copy(size: int, calls: list[Any]) -> None:
-    copy, source = FakeLibvirtObject(path="/p/v", info=[0, size, 0]), FakeLibvirtObject(XMLDesc=QCOW2)
+    copy, source = FakeLibvirtObject(path="/p/v", info=[0, size, 0]), FakeLibvirtObject(XMLDesc=QCOW2, info=[0, GIB, 0])
     CloneVolume("p", "v", "p", "source", GIB).apply(host_of(pool_of(source, createXMLFrom=copy)))
     assert copy.calls == calls
 
@@ -107,7 +107,7 @@ def test_clone_allocation(pool_type: str, allocation: str | None) -> None:
         return FakeLibvirtObject(path="/p/v", info=[0, GIB, 0])
 
     xml = f"<pool type='{pool_type}'><name>p</name></pool>"
-    pool = pool_of(FakeLibvirtObject(XMLDesc=QCOW2), createXMLFrom=create, XMLDesc=xml)
+    pool = pool_of(FakeLibvirtObject(XMLDesc=QCOW2, info=[0, GIB, 0]), createXMLFrom=create, XMLDesc=xml)
     CloneVolume("p", "v", "p", "source", GIB, "raw").apply(host_of(pool))
     assert allocations == [allocation]
 
@@ -206,6 +206,7 @@ MARKER = ("v.incomplete", "raw", 512, 0, None, 0)
 def test_write_replaces_volume(pool: RecordingPool, image_use: FakeImageUse) -> None:
     """The VM is the only user, because such a volume has no overlays."""
     image_use.users["/p/v"] = ["web01"]
+    image_use.only_as_medium.add("web01")
     change = WriteVolume("p", "v", b"secret", "seed", mode="0600", vm="web01")
     change.apply(host_of(pool))
     assert pool.steps == ["deleted v", ("v", "raw", 6, 0, "0600", 0), "sent secret"]

@@ -67,8 +67,12 @@ DELETIONS: list[tuple[list[str], Users, dict[str, Any], str]] = [
     (["a"], {"b": ["web01"]}, {}, ""),
     (["a"], WEB, {}, "it is used by web01"),
     (["a"], WEB, {"assume_unused": True}, "it is used by web01"),
-    (["a"], WEB, {"vm": "web01"}, ""),
-    (["a"], {"a": ["web01", "web02"]}, {"vm": "web01"}, "it is used by web02"),
+    # The owner is no exception, unless it is being deleted.
+    (["a"], WEB, {"vm": "web01"}, "it is used by web01"),
+    (["a"], WEB, {"vm": "web01", "replacing": True}, "it is used by web01"),
+    (["a"], WEB, {"vm": "web01", "being_deleted": {"web01"}}, ""),
+    (["a"], WEB, {"being_deleted": {"web01"}}, "it is used by web01"),
+    (["a"], {"a": ["web01", "web02"]}, {"vm": "web01", "being_deleted": {"web01"}}, "it is used by web02"),
     # Either all volumes are deleted, or none.
     (["a", "b"], {"b": ["web01"]}, {}, "it is used by web01"),
     (["a", "b"], {"b": ["p/a"]}, {}, ""),
@@ -98,6 +102,7 @@ def test_delete_volumes(
     options, before = dict(arguments), list(pool.volumes)
     image_use.users = {f"/p/{name}": list(vms) for name, vms in users.items()}
     image_use.doubts, host.created = options.pop("doubts", []), options.pop("created", set())
+    image_use.being_deleted = options.pop("being_deleted", set())
     with pytest.raises(ImageInUse, match=rf"^/p/\S+ was not changed: {reason}[^.]*\.$") if reason else nullcontext():
         gate.delete_volumes(host, [f"p/{name}" for name in names], **options)
     assert list(pool.volumes) == [name for name in before if reason or name not in names]

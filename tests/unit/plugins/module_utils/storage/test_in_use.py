@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import errno
+import json
 import os
 import subprocess
 from contextlib import nullcontext
@@ -17,10 +18,11 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import OtherHosts
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
 from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.metadata import NAMESPACE
+from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt import cluster_records
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage import image_locks
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image_links import Link
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image_locks import held_image
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.in_use import ImageUse
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.in_use import ImageUse, read_image_use
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.named_images import named_images
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool_files import PoolFiles
 
@@ -110,7 +112,7 @@ SOURCES = [
 
 @pytest.mark.parametrize(("source", "image"), SOURCES)
 def test_image_of_source(source: str, image: str) -> None:
-    assert use().image_of(parse_xml(source)) == image
+    assert use().identities.of(parse_xml(f"<disk>{source}</disk>")) == image
 
 
 def record(xml: str) -> str:
@@ -138,10 +140,10 @@ def test_users_by_xml_reference(xml: str, users: list[str]) -> None:
     assert list(use(xml).use_of("/p/top").users) == users
 
 
-def test_owner_and_deleted_volumes_are_ignored() -> None:
+def test_owner_counts_but_deleted_volumes_do_not() -> None:
     image_use = use(disk("<source file='/p/top'/>"), disk("<source file='/p/base'/>"))
-    assert list(image_use.use_of("/p/base", "vm0").users) == ["p/middle", "vm1"]
-    assert list(image_use.use_of("/p/base", "vm1", ["p/middle"]).users) == ["vm0"]
+    assert list(image_use.use_of("/p/base", "vm0").users) == ["p/middle", "vm0", "vm1"]
+    assert list(image_use.use_of("/p/base", "vm1", ["vm1", "p/middle"]).users) == ["vm0"]
 
 
 def qemu_img(*arguments: str) -> None:
@@ -279,10 +281,70 @@ MOVING = record("<k:moving><k:move from='p/top' to='p/new'/></k:moving>")
 @pytest.mark.parametrize(
     ("xml", "users"), [(MOVING, []), (MOVING + disk("<source file='/p/top'/>"), ["vm0"]), ("<metadata/>", [])]
 )
-def test_require_detached(xml: str, users: list[str]) -> None:
-    image_use = use(xml)
-    assert list(image_use.use_of("/p/top", "vm0", require_detached=True).users) == users
-    assert list(image_use.use_of("/p/top", "vm0").users) == []
+def test_only_records_of_the_owner_are_ignored(xml: str, users: list[str]) -> None:
+    assert list(use(xml).use_of("/p/top", "vm0").users) == users
+
+
+DELETING = record("<k:journal><k:volume operation='delete' name='p/top'/></k:journal>")
+
+
+@pytest.mark.parametrize(
+    ("xml", "running", "path", "released"),
+    [
+        (DELETING, False, "/p/top", True),
+        (DELETING, True, "/p/top", False),
+        (DELETING, False, "/p/middle", False),
+        (DELETING.replace("delete", "snapshot"), False, "/p/top", False),
+    ],
+)
+def test_only_a_stopped_vm_releases_what_its_deletion_lists(xml, running, path, released):
+    image_use = use()
+    devices = disk("<source file='/p/top'/>")
+    domain = parse_xml(f"<domain>{xml}{devices}</domain>")
+    image_use.add_vm("web", named_images(domain), running)
+    assert image_use.is_released(path, "web") is released
+
+
+def test_commit_ignores_only_users_that_read_through_the_merged_image():
+    top, base = disk("<source file='/p/top'/>"), disk("<source file='/p/base'/>")
+    assert list(use(top).use_of("/p/base", "vm0", top="/p/middle").users) == []
+    assert list(use(top + base).use_of("/p/base", "vm0", top="/p/middle").users) == ["vm0"]
+    assert list(use(top).use_of("/p/base", "vm0", top="/p/top").users) == ["p/middle", "vm0"]
+
+
+def test_lock_is_tried_on_shared_storage_and_an_error_is_a_doubt(images, monkeypatch):
+    """The file system is simulated: it reports no locks, as GlusterFS does after a reboot."""
+    base = f"{images}/pool/base"
+    monkeypatch.setattr(image_locks, "_is_locked", lambda _path: False)
+    image_use = use(pools=(pool_at(images / "pool"),))
+    monkeypatch.setattr(image_use.identities, "shared", lambda _path: "gluster:base")
+    assert image_use.use_of(base, "vm").reason == ""
+    with held_image(base):
+        assert "another program that has it open" in image_use.use_of(base, "vm").reason
+
+    def without_locks(*_arguments):
+        raise OSError(errno.ENOLCK, "No locks available")
+
+    monkeypatch.setattr(image_locks.fcntl, "fcntl", without_locks)
+    assert "it cannot be locked (No locks available)" in image_use.use_of(base, "vm").reason
+
+
+def test_records_of_the_cluster_use_their_images(images, monkeypatch):
+    base, member = f"{images}/pool/base", images / "member.json"
+    member.write_text(json.dumps({"node": "h3", "directory": str(images), "peers": {}}))
+    xml = f"<domain>{disk(f'<source file={base!r}/>')}</domain>"
+    file = images / f"{'0' * 36}.json"
+    file.write_text(json.dumps({"name": "web", "host": "h1", "xml": xml, "snapshots": []}))
+    monkeypatch.setattr(cluster_records, "MEMBER_FILE", str(member))
+    host = Hypervisor(
+        FakeLibvirtObject(getURI="qemu:///system", listAllDomains=[], listAllStoragePools=[]), "qemu:///system"
+    )
+    assert read_image_use(host).use_of(base, "web", ["web"]).reason == "it is used by web on h1"
+
+    file.write_text("{")
+    image_use = read_image_use(host)
+    monkeypatch.setattr(image_use.identities, "shared", lambda _path: "gluster:base")
+    assert f"{file} cannot be read" in image_use.use_of(base, "web").reason
 
 
 def test_deleted_volume_in_pools_with_same_directory(images: Path) -> None:
@@ -291,11 +353,11 @@ def test_deleted_volume_in_pools_with_same_directory(images: Path) -> None:
     same_directory = replace(pool_at(images / "twin"), name="twin")
     image_use = use(pools=(pool_at(images / "pool"), same_directory))
     assert list(image_use.use_of(f"{images}/pool/base").users) == ["p/overlay", "twin/overlay"]
-    assert list(image_use.use_of(f"{images}/pool/base", deleted_volumes=["p/overlay"]).users) == []
+    assert list(image_use.use_of(f"{images}/pool/base", without=["p/overlay"]).users) == []
     for link in (os.link, os.symlink):
         link(images / "pool/overlay", images / "pool/link")
         image_use = use(pools=(pool_at(images / "pool"),))
-        assert list(image_use.use_of(f"{images}/pool/base", deleted_volumes=["p/link"]).users) == ["p/overlay"]
+        assert list(image_use.use_of(f"{images}/pool/base", without=["p/link"]).users) == ["p/overlay"]
         (images / "pool/link").unlink()
 
 

@@ -158,6 +158,9 @@ class FakePool:
     def storagePoolLookupByName(self, _name: str) -> FakePool:
         return self
 
+    def getURI(self) -> str:
+        return "test:///default"
+
     def name(self) -> str:
         return "p"
 

@@ -188,6 +188,7 @@ def test_template_without_its_image_is_listed(monkeypatch: pytest.MonkeyPatch) -
 
 def test_state_of_a_template_without_its_image(monkeypatch: pytest.MonkeyPatch) -> None:
     host = host_without_image(monkeypatch)
+    monkeypatch.setattr(state, "free_space", lambda _host, _pool: 0)
     current = read_current(host, host.pool("images"), "web", "1")
     assert (current.template, current.image, current.orphan, current.path) == (None, None, TEMPLATE, TEMPLATE.path)
     missing = read_current(host, host.pool("images"), "web", "2")

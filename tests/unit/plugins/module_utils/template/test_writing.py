@@ -320,7 +320,7 @@ def test_import_requires_free_space(
 ) -> None:
     """The space of an incomplete import is available again."""
     monkeypatch.setattr(image_info, "prepared_image", lambda *_arguments: nullcontext(prepared))
-    monkeypatch.setattr(Pool, "info", lambda _pool: [0, 0, 0, len(CONTENT) + margin])
+    monkeypatch.setattr(Pool, "info", lambda _pool: [0, 1, 0, len(CONTENT) + margin])
     leftover = volume_stamp(pool.put(IMAGE, bytes(leftover_size))) if leftover_size else None
     change = ImportTemplate("images", "web", "1", SOURCE, leftover, os="debian12")
     with (

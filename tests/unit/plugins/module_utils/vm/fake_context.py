@@ -145,8 +145,8 @@ class FakePlanContext(PlanContext):
     def pool_at(self, directory: str) -> str:
         return next((pool for pool, path in self.pools.items() if path == directory), "")
 
-    def use_of(self, path: str, vm: str = "", without: Collection[str] = (), detached: bool = False) -> Use:
-        users = sorted({*self.used_by.get(path, [])} - {vm, *without})
+    def use_of(self, path: str, vm: str = "", without: Collection[str] = ()) -> Use:
+        users = sorted({*self.used_by.get(path, [])} - {*without})
         return Use(users, [self.doubts[path]] if path in self.doubts else [])
 
     def deletions(self) -> Deletions:
@@ -161,7 +161,10 @@ class FakePlanContext(PlanContext):
     def follows_balloon(self, vm: str) -> bool:
         return self.balloon_driver
 
-    def image_of(self, source: Any) -> str:
+    def image_of(self, image: Any) -> str:
+        if isinstance(image, str):
+            return image
+        source = image.find("source")
         volume = self.volume(source.get("pool"), source.get("volume"))
         return remote_image(source) or source.get("file") or source.get("dev") or (volume.path if volume else "")
 

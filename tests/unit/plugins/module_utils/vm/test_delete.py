@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -66,7 +67,7 @@ PLANS: list[tuple[VmState | None, dict[str, Any], list[str]]] = [
     (
         state(ROOT, power="running", persistent=False),
         {"remove_disks": True},
-        ["power off", "define VM (until its volumes are deleted)", *DELETE_ROOT],
+        ["define VM (it is transient, and would be lost when it stops)", "power off", *DELETE_ROOT],
     ),
 ]
 
@@ -170,7 +171,9 @@ def test_delete_volume_without_other_users() -> None:
 def test_volumes_are_recorded_before_their_deletion() -> None:
     changes = make_plan(state(ROOT + SEED), POOL, state="absent", remove_disks=True).changes
     volume_refs = ["default/web01-seed.iso", "default/root"]
-    entries = [{"operation": "delete", "volume": volume_ref} for volume_ref in volume_refs]
+    entries = [
+        {"operation": "delete", "volume": volume_ref, "trash": changes[2].deletion.id} for volume_ref in volume_refs
+    ]
     assert changes[:3] == [
         SetMetadata("web01", "journal", None, entries, f"record volumes to delete: {', '.join(volume_refs)}"),
         # A seed cannot be a backing file.
@@ -271,7 +274,7 @@ def test_shared_volumes_are_deleted_with_the_last_vm(first: bool, last: bool, de
     used_by = {f"/pool/{name}": ["copy"] for name in ("root", "web01-seed.iso")}
     context = FakePlanContext(volumes=POOL.volumes, used_by=used_by)
     assert summaries(make_plan(state(ROOT + SEED), context, state="absent", remove_disks=first)) == ["undefine VM"]
-    plan = make_plan(state(ROOT + SEED), context, name="copy", state="absent", remove_disks=last)
+    plan = make_plan(replace(state(ROOT + SEED), name="copy"), context, name="copy", state="absent", remove_disks=last)
     assert sorted(
         volume_ref for change in plan.changes if isinstance(change, DeleteVolumes) for volume_ref in change.volume_refs
     ) == [f"default/{name}" for name in deleted]

@@ -91,6 +91,9 @@ class FakePool:
     def XMLDesc(self) -> str:
         return f"<pool type='{self.pool_type}'><target><format type='qcow2'/></target></pool>"
 
+    def getURI(self) -> str:
+        return "test:///default"
+
     def path(self) -> str:
         return "/p/v"
 

@@ -57,8 +57,8 @@ def test_volumes_of_other_vms_are_kept(current: VmState, params: dict[str, Any])
 
 
 @pytest.mark.parametrize(("current", "params"), INTERRUPTED)
-def test_volumes_of_the_vm_itself_are_deleted(current: VmState, params: dict[str, Any]) -> None:
-    assert deleted_volumes(current, ["web01"], **params) == ({ROOT, DATA}, [])
+def test_disks_of_the_vm_itself_are_kept(current: VmState, params: dict[str, Any]) -> None:
+    assert deleted_volumes(current, ["web01"], **params)[0] == {DATA}
 
 
 @pytest.mark.parametrize(

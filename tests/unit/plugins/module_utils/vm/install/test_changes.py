@@ -134,7 +134,7 @@ def test_clean_up_deletes_volumes_before_the_metadata(monkeypatch: pytest.Monkey
     vm = Vm({**LINUX, "begun": True})
     deleted: list[str] = []
 
-    def delete(_host: Hypervisor, volume_refs: list[str], vm_name: str, assume_unused: bool) -> None:
+    def delete(_host: Hypervisor, volume_refs: list[str], vm_name: str, assume_unused: bool, replacing: bool) -> None:
         assert (vm.calls, vm_name, assume_unused) == ([], "web01", True)
         deleted.extend(volume_refs)
 

@@ -1,0 +1,279 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Snapshots of VMs that other tools have created or changed, and snapshots that fail."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.integration.support.disks import BARE
+from tests.integration.support.fixtures import assert_success
+from tests.integration.support.marks import PASSPHRASE, disk, marked
+
+__all__ = ["marked"]
+
+RUNNING = pytest.mark.parametrize("running", [True, False], ids=["running", "stopped"])
+
+
+def spelled(vm, name, spelling):
+    """Return a way to name an image of the pool."""
+    vm.sh("ln", "-sfn", vm.directory, f"/run/{vm.pool}")
+    return {"volume": (vm.pool, name), "slashes": f"{vm.directory}//{name}", "link": f"/run/{vm.pool}/{name}"}[spelling]
+
+
+def attach(vm, path, target, *flags):
+    vm.virsh("attach-disk", path, target, "--subdriver", "qcow2", *flags)
+
+
+def power_cycle(vm):
+    if vm.domain.isActive():
+        vm.domain.destroy()
+    vm.domain.create()
+
+
+@pytest.mark.parametrize("spelling", ["volume", "slashes", "link"])
+def test_failed_snapshot_keeps_the_disk_and_its_golden_image(marked, spelling):
+    golden = marked.image("golden")
+    marked.image("clone", "qcow2", "-b", golden, "-F", "qcow2")
+    marked.define(disk(spelled(marked, "clone", spelling)), start=True)
+    marked.write(1)
+    digest = marked.digest(golden)
+
+    result = marked.modules(marked.host, "kvm_snapshot", vm=marked.name, name="s1", quiesce=True)
+
+    assert "was not frozen" in result["msg"]
+    assert (marked.files(), marked.digest(golden)) == (["clone", "golden"], digest)
+    power_cycle(marked)
+    assert marked.read() == 1
+
+
+@RUNNING
+@pytest.mark.parametrize("spelling", ["volume", "slashes", "link"])
+def test_any_spelling_is_reverted_merged_and_deleted(marked, spelling, running):
+    marked.image("root")
+    marked.define(disk(spelled(marked, "root", spelling)), start=running)
+    marked.write(1)
+    marked.snapshot("s1")
+    marked.write(2)
+    marked.snapshot("s1", "reverted")
+    assert marked.read() == 1
+    marked.write(3)
+    marked.snapshot("s1", "absent")
+    assert marked.files() == ["root"]
+    power_cycle(marked)
+    assert marked.read() == 3
+    marked.delete()
+    assert marked.files() == []
+
+
+def test_disk_that_is_only_attached_to_the_running_vm_is_kept(marked):
+    marked.define(disk(marked.image("root")), start=True)
+    data = marked.image("data")
+    attach(marked, data, "vdb")
+    marked.write(1, "vdb")
+    marked.snapshot("s1")
+    marked.write(2, "vdb")
+
+    warning = marked.snapshot("s1", "reverted")
+    marked.snapshot("s1", "absent")
+
+    assert marked.read_image(data) == 1
+    assert "only attached to the running VM" in warning
+
+
+def test_latest_content_of_a_detached_disk_is_kept(marked):
+    marked.define(disk(marked.image("root")), start=True)
+    attach(marked, marked.image("data"), "vdb")
+    marked.snapshot("s1")
+    marked.write(2, "vdb")
+    overlay = marked.path("vdb")
+    marked.domain.destroy()
+
+    assert f"kept {overlay}, which has the latest content" in marked.snapshot("s1", "absent")
+    assert marked.read_image(overlay) == 2
+    assert not marked.run("kvm_snapshot", vm=marked.name, name="s1", state="absent")["changed"]
+
+
+@pytest.mark.parametrize("how", ["pending", "excluded"])
+def test_disk_that_is_not_in_a_snapshot_never_writes_into_a_later_one(marked, how):
+    marked.define(disk(marked.image("root")), start=True)
+    attach(marked, marked.image("data"), "vdb", "--config")
+    if how == "pending":
+        marked.snapshot("s1")
+    power_cycle(marked)
+    if how == "excluded":
+        marked.virsh("snapshot-create-as", "s1", "--disk-only", "--diskspec", "vdb,snapshot=no")
+    marked.write(1, "vdb")
+    marked.snapshot("s2")
+    marked.write(2, "vdb")
+
+    marked.snapshot("s1", "reverted")
+    continued = marked.read("vdb")
+    marked.write(3, "vdb")
+    marked.snapshot("s2", "reverted")
+
+    assert (marked.read("vdb"), continued) == (1, 2)
+    marked.snapshot("s1", "absent", children=True)
+    assert (marked.files(), marked.read("vdb")) == (["data", "root"], 1)
+
+
+@pytest.fixture
+def secret(marked):
+    xml = f"<secret private='yes'><usage type='volume'><volume>/{marked.name}</volume></usage></secret>"
+    created = marked.lab.libvirt(marked.host).secretDefineXML(xml)
+    created.setValue(PASSPHRASE.encode())
+    yield f"<encryption format='luks'><secret type='passphrase' uuid='{created.UUIDString()}'/></encryption>"
+    created.undefine()
+
+
+@pytest.mark.parametrize(("image_format", "running"), [("raw", False), ("qcow2", True)])
+def test_overlays_of_luks_disks_are_encrypted(marked, secret, image_format, running):
+    options = "key-secret=k,iter-time=10"
+    if image_format == "qcow2":
+        options = "encrypt.format=luks,encrypt.key-secret=k,encrypt.iter-time=10"
+    key = ("--object", f"secret,id=k,data={PASSPHRASE}", "-o", options)
+    path = marked.image("root", image_format.replace("raw", "luks"), *key)
+    marked.define(disk(path, "vda", image_format, secret), start=True)
+    marked.write(1)
+    if not running:
+        marked.domain.destroy()
+
+    marked.snapshot("s1")
+    if not running:
+        marked.domain.create()
+    marked.write(ord("x"))
+    assert "0" in marked.sh("sh", "-c", f"grep -c {'x' * 64} {marked.path()}; true").split()
+    assert marked.domain.blockInfo("vda")[0] == 4 * 1024**2
+    marked.snapshot("s1", "reverted")
+    marked.write(3)
+    if not running:
+        marked.domain.destroy()
+        assert "it is encrypted; run kvm_snapshot again while the VM runs" in marked.snapshot("s1", "absent")
+        marked.domain.create()
+    marked.snapshot("s1", "absent")
+
+    power_cycle(marked)
+    assert (marked.files(), marked.read()) == (["root"], 3)
+
+
+def test_overlay_has_the_size_of_a_raw_disk_that_the_guest_has_encrypted(marked):
+    key = ("--object", f"secret,id=k,data={PASSPHRASE}", "-o", "key-secret=k,iter-time=10")
+    marked.define(disk(marked.image("root", "luks", *key), "vda", "raw"))
+    size = marked.domain.blockInfo("vda")[2]
+    marked.snapshot("s1")
+    assert marked.domain.blockInfo("vda")[0] == size
+
+
+@pytest.mark.parametrize("name", ["before upgrade, phase 1", "template"])
+def test_names_do_not_become_file_names(marked, name):
+    vm = marked.other(", b")
+    vm.define(disk(vm.image("a, b")))
+    vm.snapshot(name)
+    vm.write(1)
+    vm.snapshot(name, "absent")
+    assert (vm.files(), vm.read()) == (["a, b"], 1)
+
+
+@pytest.mark.parametrize("later", [False, True], ids=["alone", "with a later snapshot"])
+def test_snapshot_that_a_backup_script_has_overwritten_is_refused(marked, later):
+    marked.define(disk(marked.image("root")), start=True)
+    marked.write(1)
+    marked.snapshot("s1")
+    marked.write(2)
+    marked.virsh("snapshot-create-as", "--no-metadata", "--disk-only", "--diskspec", f"vda,file={marked.directory}/b")
+    marked.virsh("blockcommit", "vda", "--active", "--pivot")
+    marked.sh("rm", f"{marked.directory}/b")
+    if later:
+        marked.snapshot("s2")
+
+    refused = marked.run("kvm_snapshot", vm=marked.name, name="s1", state="reverted")
+
+    assert "the content of snapshot 's1' is lost" in refused.get("msg", "")
+    marked.snapshot("s1", "absent", children=True)
+    assert (marked.files(), marked.read()) == (["root"], 2)
+
+
+@pytest.mark.parametrize("options", [{}, {"memory": True}, {"external": False}], ids=str)
+def test_revert_without_its_iso(marked, options):
+    iso = marked.image("iso", "raw")
+    drive = f"<disk type='file' device='cdrom'><source file='{iso}'/><target dev='hdc'/></disk>"
+    marked.define(disk(marked.image("root")), drive, start=True)
+    marked.write(1)
+    marked.snapshot("s1", **options)
+    marked.write(2)
+    marked.virsh("change-media", "hdc", "--eject", "--live", "--config", "--force")
+    marked.sh("rm", iso)
+
+    assert f"{iso} of the snapshot no longer exists" in marked.snapshot("s1", "reverted")
+    assert (marked.domain.isActive(), marked.read()) == (1, 1)
+    marked.ensure(description="accepts other tasks")
+
+
+def test_vm_that_does_not_start_after_a_revert_accepts_other_tasks(marked):
+    network = f"<network><name>{marked.name}</name></network>"
+    created = marked.lab.libvirt(marked.host).networkCreateXML(network)
+    nic = f"<interface type='network'><source network='{marked.name}'/></interface>"
+    marked.define(disk(marked.image("root")), nic)
+    marked.snapshot("s1")
+    marked.ensure(nics=[], state="running")
+    created.destroy()
+
+    result = marked.modules(marked.host, "kvm_snapshot", vm=marked.name, name="s1", state="reverted")
+
+    assert "has the disks of snapshot 's1', but did not start" in result["msg"]
+    marked.ensure(nics=[], state="running")
+    assert len(marked.files()) == 2
+
+
+def test_description_applies_again_after_a_revert(marked):
+    disks = [{"name": "root", "size": "4MiB"}, {"name": "data", "size": "4MiB"}]
+    marked.ensure(**BARE, pool=marked.pool, disks=disks[:1])
+    marked.snapshot("s1")
+    marked.ensure(disks=disks)
+    marked.write(1, "vdb")
+    marked.snapshot("s2")
+    marked.snapshot("s1", "reverted")
+
+    marked.ensure_idempotent(disks=disks)
+
+    assert marked.read("vdb") == 0
+    marked.snapshot("s2", "reverted")
+    assert marked.read("vdb") == 1
+
+
+def test_empty_disk_with_an_internal_snapshot_grows(marked):
+    marked.ensure(**BARE, pool=marked.pool, disks=[{"name": "root", "size": "4MiB"}])
+    marked.snapshot("s1", external=False)
+    marked.ensure_idempotent(disks=[{"name": "root", "size": "8MiB"}])
+    assert marked.domain.blockInfo("vda")[0] == 8 * 1024**2
+
+
+def test_merge_waits_while_another_vm_has_the_disk(marked):
+    path, other = marked.image("root"), marked.other("b")
+    marked.define(disk(path))
+    marked.snapshot("s1")
+    marked.write(1)
+    other.define(disk(path))
+
+    assert f"it is used by {other.name}" in marked.snapshot("s1", "absent")
+    assert (other.read(), marked.read()) == (0, 1)
+
+    other.domain.undefine()
+    marked.snapshot("s1", "absent")
+    assert (marked.files(), marked.read()) == (["root"], 1)
+    other.define(disk(path))
+    assert f"is also a disk of {other.name}" in marked.run("kvm_snapshot", vm=marked.name, name="s2")["msg"]
+
+
+def test_merge_waits_while_a_stateless_vm_runs(marked):
+    marked.define(disk(marked.image("root")))
+    marked.snapshot("s1")
+    marked.write(1)
+    marked.ensure(stateless=True, state="running")
+
+    assert "the VM is stateless" in marked.snapshot("s1", "absent")
+
+    marked.domain.destroy()
+    assert_success(marked.run("kvm_snapshot", vm=marked.name, name="s1", state="absent"))
+    assert (marked.files(), marked.read()) == (["root"], 1)
