@@ -28,6 +28,7 @@ action_groups:
     - kvm_snapshot
     - kvm_template
     - kvm_template_info
+    - kvm_trash
     - kvm_vm
     - kvm_vm_info
     - kvm_volume

@@ -26,6 +26,7 @@ NOT_IN_SITE = {
     "kvm_host_watchdog",
     "kvm_migrate",
     "kvm_snapshot",
+    "kvm_trash",
     "kvm_vm",
     "kvm_volume",
 }

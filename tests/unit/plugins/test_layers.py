@@ -44,6 +44,7 @@ LAYERS = (
     "_disk_move",
     "_migration",
     "_snapshot",
+    "_trash",
     "_drill",
     "_placement",
 )
@@ -96,6 +97,6 @@ def test_only_modules_for_vms_and_templates_contain_the_schema_of_devices() -> N
     schema = MODULE_UTILS / "_domain_xml" / "devices" / "registry.py"
     modules = {file.stem for file in MODULE_UTILS.parent.glob("modules/*.py") if schema in payload(file)}
     assert modules == {
-        *("kvm_vm", "kvm_vm_info", "kvm_fleet", "kvm_migrate", "kvm_snapshot"),
+        *("kvm_vm", "kvm_vm_info", "kvm_fleet", "kvm_migrate", "kvm_snapshot", "kvm_trash"),
         *("kvm_template", "kvm_template_info"),
     }
