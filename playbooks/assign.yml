@@ -23,6 +23,7 @@
         vm_fleet_mac_range: "{{ kvm_mac_range | default('') }}"
         vm_fleet_parallel: "{{ kvm_parallel | default(4) }}"
         vm_fleet_hosts: "{{ kvm_assign_cluster_hosts }}"
+        vm_fleet_trash_days: "{{ kvm_trash_days | default(3) }}"
         vm_fleet_uri: "{{ kvm_uri | default(omit) }}"
 
     - name: Show the VMs of the users

@@ -17,4 +17,5 @@
         host_maintenance_force: "{{ kvm_force_shutdown | default(false) }}"
         host_maintenance_migration: "{{ kvm_migration_options | default({}) }}"
         host_maintenance_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
+        host_maintenance_trash_days: "{{ kvm_trash_days | default(3) }}"
         host_maintenance_uri: "{{ kvm_uri | default(omit) }}"

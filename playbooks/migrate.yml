@@ -13,4 +13,5 @@
         host_maintenance_destinations: "{{ kvm_migrate_destination | default([]) }}"
         host_maintenance_migration: "{{ kvm_migration_options | default({}) }}"
         host_maintenance_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
+        host_maintenance_trash_days: "{{ kvm_trash_days | default(3) }}"
         host_maintenance_uri: "{{ kvm_uri | default(omit) }}"

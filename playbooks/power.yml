@@ -55,6 +55,7 @@
           timeout: "{{ kvm_shutdown_timeout | default(300) }}"
           force: "{{ kvm_force_shutdown | default(false) }}"
         vm_fleet_hosts: "{{ kvm_power_hosts }}"
+        vm_fleet_trash_days: "{{ kvm_trash_days | default(3) }}"
         vm_fleet_uri: "{{ kvm_uri | default(omit) }}"
       when: kvm_power_state != 'running'
 
@@ -99,5 +100,6 @@
         vm_fleet_defaults:
           state: running
         vm_fleet_hosts: "{{ kvm_power_hosts }}"
+        vm_fleet_trash_days: "{{ kvm_trash_days | default(3) }}"
         vm_fleet_uri: "{{ kvm_uri | default(omit) }}"
       when: kvm_power_state != 'stopped'

@@ -42,6 +42,7 @@
         vm_fleet_assume_present:
           pools: "{{ kvm_pools | default([]) if storage_result_pools is defined else [] }}"
           templates: "{{ kvm_provision_templates | selectattr('templates', 'defined') | map(attribute='templates') | flatten }}"
+        vm_fleet_trash_days: "{{ kvm_trash_days | default(3) }}"
         vm_fleet_uri: "{{ kvm_uri | default(omit) }}"
 
     - name: Show the VMs

@@ -38,6 +38,7 @@
         host_maintenance_strategies: {}
         host_maintenance_migration: "{{ kvm_migration_options | default({}) }}"
         host_maintenance_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] }}"
+        host_maintenance_trash_days: "{{ kvm_trash_days | default(3) }}"
         host_maintenance_uri: "{{ kvm_uri | default(omit) }}"
       when: hostvars[kvm_retire_host].__retire_member.stat.exists
 

@@ -72,5 +72,6 @@
         older_than: "{{ kvm_snapshot_older_than | default(omit) }}"
         memory: "{{ kvm_snapshot_memory | default(omit) }}"
         quiesce: "{{ kvm_snapshot_quiesce | default(omit) }}"
+        trash_days: "{{ kvm_trash_days | default(omit) }}"
         uri: "{{ kvm_uri | default(omit) }}"
       when: kvm_snapshot_state is defined and kvm_snapshot_selected | length > 0

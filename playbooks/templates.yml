@@ -25,4 +25,5 @@
         template_library_peer_uris: >-
           {{ groups[kvm_cluster | default('kvm_hosts')] | default([]) | map('extract', hostvars)
              | selectattr('kvm_peer_uri', 'defined') | items2dict('inventory_hostname', 'kvm_peer_uri') }}
+        template_library_trash_days: "{{ kvm_trash_days | default(3) }}"
         template_library_uri: "{{ kvm_uri | default(omit) }}"

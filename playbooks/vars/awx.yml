@@ -88,6 +88,11 @@ __awx_job_templates:
     description: Manage the VM templates of the inventory.
     survey:
       kvm_only_templates: { question_name: Only these templates, type: multiselect, choices: "{{ __awx_choices.kvm_templates }}" }
+  undelete:
+    description: Restore deleted VMs from the trash. Without answers, list them.
+    survey:
+      kvm_select: { question_name: "VMs, such as web01, web*, tag_web, or fleet_shop (separated by commas)", type: text }
+      kvm_undelete_force: { question_name: Also restore VMs with missing or changed disks, type: multiplechoice, choices: *boolean }
   wait:
     description: Wait until the guests have started.
     survey:

@@ -7,3 +7,4 @@ host_maintenance_timeout: 300
 host_maintenance_force: false
 host_maintenance_migration: {}
 host_maintenance_hosts: "{{ ansible_play_hosts_all }}"
+host_maintenance_trash_days: 3

@@ -55,6 +55,10 @@ argument_specs:
         description: Inventory names of all hosts of the cluster. The default is the hosts of the play.
         type: list
         elements: str
+      host_maintenance_trash_days:
+        description: Days that deleted images stay in the trash of their pool. V(0) deletes them at once.
+        type: int
+        default: 3
       host_maintenance_uri:
         description: libvirt URI on each host. The default is C(qemu:///system).
         type: str
@@ -84,6 +88,10 @@ argument_specs:
         description: Inventory names of all hosts of the cluster. The default is the hosts of the play.
         type: list
         elements: str
+      host_maintenance_trash_days:
+        description: Days that deleted images stay in the trash of their pool. V(0) deletes them at once.
+        type: int
+        default: 3
       host_maintenance_uri:
         description: libvirt URI on each host. The default is C(qemu:///system).
         type: str

@@ -43,6 +43,10 @@ argument_specs:
             from there (C(peers) of M(kvmops.datacenter.kvm_template)). Otherwise, each host imports them.
         type: dict
         default: {}
+      template_library_trash_days:
+        description: Days that deleted images stay in the trash of their pool. V(0) deletes them at once.
+        type: int
+        default: 3
       template_library_uri:
         description: libvirt URI on each host. The default is C(qemu:///system).
         type: str

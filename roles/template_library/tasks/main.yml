@@ -28,6 +28,7 @@
     templates: "{{ __template_library_host_templates }}"
     # Omitted for a cluster of one host, because hosts outside of the cluster could share its storage.
     other_hosts: "{{ __template_library_other_hosts or omit }}"
+    trash_days: "{{ template_library_trash_days }}"
     uri: "{{ template_library_uri | default(omit) }}"
   when: __template_library_host_templates | length > 0 and __template_library_source_uris | length == 0
   register: template_library_result_templates

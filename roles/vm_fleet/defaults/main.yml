@@ -12,3 +12,4 @@ vm_fleet_assign: {}
 vm_fleet_batch_size: '0'
 vm_fleet_surge: 0
 vm_fleet_mac_range: ''
+vm_fleet_trash_days: 3

@@ -95,6 +95,10 @@ argument_specs:
           - If some of them are not reachable or are excluded by C(--limit), VMs that may be on these hosts are skipped.
         type: list
         elements: str
+      vm_fleet_trash_days:
+        description: Days that deleted images stay in the trash of their pool. V(0) deletes them at once.
+        type: int
+        default: 3
       vm_fleet_uri:
         description: libvirt URI on each host. The default is C(qemu:///system).
         type: str

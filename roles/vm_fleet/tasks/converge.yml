@@ -10,5 +10,6 @@
     turn: "{{ __vm_fleet_turn }}"
     assume_present: "{{ vm_fleet_assume_present }}"
     other_hosts: "{{ __vm_fleet_other_hosts or omit }}"
+    trash_days: "{{ vm_fleet_trash_days }}"
     uri: "{{ vm_fleet_uri | default(omit) }}"
   register: vm_fleet_result

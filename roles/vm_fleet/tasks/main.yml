@@ -86,5 +86,6 @@
     defaults:
       remove_disks: true
     other_hosts: "{{ __vm_fleet_other_hosts or omit }}"
+    trash_days: "{{ vm_fleet_trash_days }}"
     uri: "{{ vm_fleet_uri | default(omit) }}"
   when: __vm_fleet_surge_names | length > 0

@@ -20,6 +20,7 @@ from tests.integration.support.fixtures import DIRTY, assert_success
 from tests.integration.support.inventories import Run
 from tests.integration.support.job_templates import JOB_TEMPLATES, Job, run_job_template
 from tests.integration.support.lab import SSH, Lab
+from tests.integration.support.marks import memory_pool
 from tests.integration.support.modules import Modules
 
 # These change the hosts permanently, so the tests of onboarding and networks run them.
@@ -154,6 +155,15 @@ def test_snapshot(jobs: Jobs, run_module: Modules) -> None:
     jobs.run("snapshot", {f"kvm_snapshot_{key}": value for key, value in answers.items()}, FIRST)
     (snapshot,) = run_module(FIRST, "kvm_vm_info", names=[NAME])["status"][NAME]["snapshots"]
     assert snapshot["name"].startswith("daily")
+
+
+def test_undelete(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
+    with memory_pool(lab, FIRST, f"{NAME}-pool"):
+        disks = [{"name": "root", "size": "1MiB", "pool": f"{NAME}-pool"}]
+        uuid = assert_success(run_module(FIRST, "kvm_vm", name=f"{NAME}-a", **{**EMPTY, "disks": disks}))["vm"]["uuid"]
+        assert_success(run_module(FIRST, "kvm_vm", name=f"{NAME}-a", state="absent", remove_disks=True))
+        jobs.run("undelete", {"kvm_select": f"{NAME}-a", "kvm_undelete_force": "false"}, FIRST)
+        assert lab.domain(FIRST, f"{NAME}-a").UUIDString() == uuid
 
 
 def test_report(jobs: Jobs, domain: Any) -> None:

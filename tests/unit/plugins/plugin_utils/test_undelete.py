@@ -1,0 +1,81 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which deleted VMs the playbook undelete restores, and where."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._undelete import plan_undelete
+
+
+def entry(number, name, host="h1", **more):
+    values = {"id": str(number), "kind": "vm", "name": name, "host": f"{host}.example", "uuid": f"uuid{number}"}
+    times = {"deleted": f"2026-01-0{number}", "expires": "2026-02-01", "reason": "deleted"}
+    return {**values, **times, "volumes": ["shared/disk"], "pools": ["shared"], **more}
+
+
+def hosts(entries, vms=(), names=("h1", "h2"), closed=()):
+    """All hosts see the entries. The VMs are on h2."""
+    return {
+        name: {
+            "cluster": "a",
+            "trash": {"hostname": f"{name}.example", "entries": entries},
+            "info": {"vms": vms if name == "h2" else [], "in_maintenance": name in closed},
+        }
+        for name in names
+    }
+
+
+TRASH = [
+    entry(1, "web01", tags=["web"]),
+    entry(2, "web01", tags=["web"], fleet="shop"),
+    entry(3, "db, old", "h2", project="x"),
+    entry(4, "disk", kind="volume"),
+]
+
+
+@pytest.mark.parametrize(
+    ("select", "first", "second"),
+    [
+        ("web01", ["2"], []),
+        (" web* ,project_x", ["2"], ["3"]),
+        (["tag_web", "fleet_shop"], ["2"], []),
+        ("web01,1", ["1"], []),
+        ("db, old", [], ["3"]),
+        ("on_h2", [], ["3"]),
+        ("all", ["2"], ["3"]),
+        ([], [], []),
+        ("", [], []),
+    ],
+)
+def test_selection(select, first, second):
+    assert plan_undelete(hosts(TRASH), select)["restore"] == {"h1": first, "h2": second}
+
+
+@pytest.mark.parametrize("cluster", [hosts(TRASH, names=["h2"]), hosts(TRASH, closed=["h1"])])
+def test_another_host_takes_the_vm_of_a_silent_or_closed_one(cluster):
+    assert plan_undelete(cluster, "web01")["restore"]["h2"] == ["2"]
+
+
+@pytest.mark.parametrize("word", ["typo", "disk", "tag_db"])
+def test_word_without_a_vm_is_refused(word):
+    with pytest.raises(ValidationError, match=f"the trash has no VM for {word};"):
+        plan_undelete(hosts(TRASH), ["web01", word])
+
+
+def test_vm_of_any_host_keeps_its_name():
+    cluster = hosts(TRASH, [{"name": "web01", "uuid": "new"}])
+    plan = plan_undelete(cluster, "web01")
+    assert plan["restore"] == {"h1": [], "h2": []}
+    assert "set kvm_select=2" in plan["lines"][0]
+    with pytest.raises(ValidationError, match="h2 has another VM with this name"):
+        plan_undelete(cluster, "2")
+
+
+def test_old_definition_of_a_vm_is_not_restored():
+    stale = entry(5, "web01", uuid="uuid2", volumes=[])
+    assert plan_undelete(hosts([*TRASH, stale]), "web01")["restore"]["h1"] == ["2"]
+    running = hosts([stale], [{"name": "web01", "uuid": "uuid2"}])
+    assert plan_undelete(running, "web01")["restore"] == {"h1": [], "h2": []}
