@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import re
+import shlex
 from contextlib import ExitStack
 
 import pytest
@@ -13,9 +15,12 @@ from tests.integration.playbooks.running import play
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.marks import MarkedVm, memory_pool
+from tools.link import ROOT
 
+_PAGE = (ROOT / "docs" / "never-deleted.md").read_text()
+LIST, RESTORE = map(shlex.split, re.findall(r"(?m)^    ansible-playbook -i INVENTORY \S+\.undelete(.*)$", _PAGE))
 PREFIX = "t-undelete-"
-FLEET, LOCAL, SHARED, PATH = f"{PREFIX}shop", f"{PREFIX}local", f"{PREFIX}shared", "/srv/shared/t-undelete"
+FLEET, LOCAL, SHARED, PATH = "shop", f"{PREFIX}local", f"{PREFIX}shared", "/srv/shared/t-undelete"
 DEFAULTS = {"memory": "32MiB", "nics": [], "template": f"{PREFIX}os", "remove_disks": True, "state": "running"}
 VMS = [
     {"name": f"{PREFIX}web01", "host": "h1"},
@@ -58,17 +63,17 @@ def test_purged_fleet_is_back_after_one_run(vms, lab, run_module):
     assert_success(run_module("h1", "kvm_template", state="absent", other_hosts={}, **TEMPLATE))
     assert vms[0].files() == []
 
-    listed, unknown = play("undelete", {}), play("undelete", {"kvm_select": f"{PREFIX}web01,typo"})
-    checked = play("undelete", {"kvm_select": f"fleet_{FLEET}"}, "--check")
+    listed, unknown = play("undelete", {}, *LIST), play("undelete", {"kvm_select": f"{PREFIX}web01,typo"})
+    checked = play("undelete", {}, *RESTORE, "--check")
     assert f"{PREFIX}db01: the VM was deleted on h3" in listed.output
     assert "the trash has no VM for typo" in unknown.failures()[0]
     assert (checked.changed, vms[0].files()) == (dict.fromkeys(lab.hosts, 1), [])
 
-    restored = play("undelete", {"kvm_select": f"fleet_{FLEET}"})
+    restored = play("undelete", {}, *RESTORE)
 
     assert restored.code == 0, restored.output
     assert list(map(content, vms)) == before
-    again = play("undelete", {"kvm_select": f"fleet_{FLEET}"})
+    again = play("undelete", {}, *RESTORE)
     assert (again.code, again.changed) == (0, dict.fromkeys(lab.hosts, 0))
     assert play("provision", INVENTORY).code == 0
     assert [(vm.domain.isActive(), vm.read()) for vm in vms] == [(1, 1), (1, 2), (1, 3)]
