@@ -89,7 +89,7 @@ _VOLATILE = {
 
 def _stable_lines(xml: str) -> list[str]:
     tree = etree.fromstring(xml)
-    for node in [*tree.iter("uuid", "seclabel", "address")]:
+    for node in [*tree.iter("uuid", "{*}member", "seclabel", "address")]:
         node.getparent().remove(node)
     for node in tree.iter():
         for key in _VOLATILE.get(etree.QName(node).localname, ()):

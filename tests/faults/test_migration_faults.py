@@ -158,7 +158,7 @@ def check_completed(lab: Lab, run_module: Modules, options: dict[str, Any], fold
     """Check that the VM is complete on the destination, and that another run changes nothing."""
     assert list(locations(lab)) == [HOSTS[1]]
     assert digest(lab, HOSTS[1], folder) == data
-    assert folder == SHARED or lab.exec(HOSTS[0], "find", folder, "-type", "f") == ""
+    assert folder == SHARED or lab.files(HOSTS[0], folder) == []
     assert not assert_success(run_module(HOSTS[0], "kvm_migrate", **options))["changed"]
 
 

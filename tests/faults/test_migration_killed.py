@@ -70,7 +70,7 @@ def test_kill_during_migration(lab: Lab, run_module: Modules, vm: Any, running: 
         run_module.kill(source, "kvm_migrate", delays[-1], **options)
         assert_success(run_module(source, "kvm_migrate", **options))
         assert locations(lab) == {destination: running}, f"killed after {delays}"
-        assert lab.exec(source, "find", FOLDER, "-type", "f") == "", f"killed after {delays}"
+        assert lab.files(source, FOLDER) == [], f"killed after {delays}"
         assert lab.exec(destination, "sha256sum", f"{FOLDER}/disk.raw").split()[0] == digest, f"killed after {delays}"
         assert "kvmops" not in lab.domain_xml(destination, VM), f"killed after {delays}"
         assert not assert_success(run_module(source, "kvm_migrate", **options))["changed"]

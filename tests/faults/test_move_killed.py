@@ -81,7 +81,7 @@ def test_kill_during_disk_move(lab: Lab, vm: Any, tmp_path: Path, running: bool,
         module.finish(**options(attempt))
         path = f"{FOLDERS[attempt % 2]}/disk.raw"
         assert sources(vm) == {path}, f"killed after {delays}"
-        assert lab.exec(HOST, "find", *FOLDERS, "-type", "f").split() == [path], f"killed after {delays}"
+        assert lab.files(HOST, *FOLDERS) == [path], f"killed after {delays}"
         assert lab.exec(HOST, "sha256sum", path).split()[0] == digest, f"killed after {delays}"
         assert "journal" not in vm.XMLDesc(libvirt.VIR_DOMAIN_XML_INACTIVE), f"killed after {delays}"
     assert not module.finish(**options(1 + kills))["changed"]

@@ -54,7 +54,7 @@ def locations(lab: Lab) -> dict[str, bool]:
 
 
 def files(lab: Lab, host: str) -> list[str]:
-    return sorted(lab.exec(host, "find", *FOLDERS.values(), "-type", "f").split())
+    return lab.files(host, *FOLDERS.values())
 
 
 @pytest.mark.parametrize(

@@ -26,7 +26,7 @@ from typing import Any
 
 import pytest
 
-from tests.integration.support.lab import SSH, Lab
+from tests.integration.support.lab import SSH, Lab, volumes_of
 
 HOST = "h1"
 POOL = "t-import-killed"
@@ -120,7 +120,7 @@ def check_recovery(lab: Lab, tmp_path: Path, options: dict[str, Any], moment: st
     """Repeat the interrupted run, and check that the template is complete, and that no other files remain."""
     result = finish(tmp_path, options)
     assert not finish(tmp_path, options)["changed"], moment
-    volumes = sorted(lab.libvirt(HOST).storagePoolLookupByName(POOL).listVolumes())
+    volumes = volumes_of(lab.libvirt(HOST).storagePoolLookupByName(POOL))
     assert volumes == ["web+1.template.json", "web+1.template.qcow2"], moment
     checksum_command = (
         f"qemu-img convert -f qcow2 -O raw {result['template']['path']} {FOLDER}.raw && sha256sum {FOLDER}.raw"
@@ -144,7 +144,7 @@ def test_kill_during_download(lab: Lab, options: dict[str, Any], tmp_path: Path)
     process.communicate()
     assert len(partial_downloads(tmp_path)) == 1
     ImageHandler.limit = math.inf
-    assert lab.libvirt(HOST).storagePoolLookupByName(POOL).listVolumes() == []
+    assert volumes_of(lab.libvirt(HOST).storagePoolLookupByName(POOL)) == []
     check_recovery(lab, tmp_path, options, f"killed after {ImageHandler.sent} bytes")
     assert partial_downloads(tmp_path) == []
     finish(tmp_path, {**options, "state": "absent"})

@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 
 from tests.faults.support.direct import LocalModule
-from tests.integration.support.lab import Lab
+from tests.integration.support.lab import Lab, volumes_of
 
 HOST = "h1"
 POOL = "t-killed"
@@ -69,7 +69,7 @@ def check_recovery(lab: Lab, tmp_path: Path, digest: str, name: str, others: lis
         volume.finish(name=name, **options)
         assert content(lab, name) == digest, f"killed after {delays}"
         assert not volume.finish(name=name, **options)["changed"], f"killed after {delays}"
-        assert sorted(lab.libvirt(HOST).storagePoolLookupByName(POOL).listVolumes()) == sorted([*others, name])
+        assert volumes_of(lab.libvirt(HOST).storagePoolLookupByName(POOL)) == sorted([*others, name])
 
 
 def test_kill_during_volume_upload(lab: Lab, pool: str, image: Path, tmp_path: Path) -> None:

@@ -72,5 +72,6 @@ def test_guest_on_rbd_volume(lab: Lab, run_module: Modules, prepared_host: str, 
     deletion = vm.ensure(state="absent", remove_disks=True, force=True)
     assert f"kept {created['path']}: it is a network disk" in str(deletion["warnings"])
     assert "set 'other_hosts'" in run_volume(state="absent")["msg"]
-    assert assert_success(run_volume(state="absent", other_hosts={}))["changed"]
+    (deleted,) = plan(run_volume(state="absent", other_hosts={}))
+    assert deleted.endswith(f"(cannot be undone: pool {POOL} has no trash, because it is not a pool of files)")
     assert lab.libvirt(prepared_host).storagePoolLookupByName(POOL).listVolumes() == []

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.metadata import NAMESPACE
 
 from tests.integration.support.disks import BARE
 from tests.integration.support.fixtures import assert_success
@@ -165,9 +166,9 @@ def test_overlay_has_the_size_of_a_raw_disk_that_the_guest_has_encrypted(marked)
     assert marked.domain.blockInfo("vda")[0] == size
 
 
-@pytest.mark.parametrize("name", ["before upgrade, phase 1", "template"])
-def test_names_do_not_become_file_names(marked, name):
-    vm = marked.other(", b")
+@pytest.mark.parametrize(("suffix", "name"), [("", "before upgrade, phase 1"), ("", "template"), (", b", "s1")])
+def test_names_do_not_become_file_names(marked, suffix, name):
+    vm = marked.other(suffix)
     vm.define(disk(vm.image("a, b")))
     vm.snapshot(name)
     vm.write(1)
@@ -276,4 +277,18 @@ def test_merge_waits_while_a_stateless_vm_runs(marked):
 
     marked.domain.destroy()
     assert_success(marked.run("kvm_snapshot", vm=marked.name, name="s1", state="absent"))
+    assert (marked.files(), marked.read()) == (["root"], 1)
+
+
+def test_interrupted_deletion_in_a_journal_of_format_2_is_completed(marked):
+    """Its entries have no attribute `keep`, and the names of its files contain that of the snapshot."""
+    base, memory = marked.image("root"), f"{marked.name}.s1.memory"
+    marked.image(memory, "raw")
+    marked.define(disk(marked.image(f"{marked.name}-vda.s1.qcow2", "qcow2", "-b", base, "-F", "qcow2")))
+    marked.write(1)
+    entries = "".join(f"<volume operation='snapshot' name='{marked.pool}/{name}'/>" for name in ("root", memory))
+    marked.virsh("metadata", NAMESPACE, "--key", "kvmops", "--set", f"<vm><journal>{entries}</journal></vm>")
+
+    marked.snapshot("s1", "absent")
+
     assert (marked.files(), marked.read()) == (["root"], 1)

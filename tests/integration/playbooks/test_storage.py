@@ -13,7 +13,7 @@ import pytest
 
 from tests.integration.playbooks.running import Run, play
 from tests.integration.support.cleaning import remove_all
-from tests.integration.support.lab import Lab
+from tests.integration.support.lab import Lab, volumes_of
 
 PREFIX = "t-storage-"
 SHARED_PATH, LOCAL_PATH, MEDIA_PATH = "/srv/shared/t-storage", "/var/lib/t-storage", "/var/lib/t-storage-media"
@@ -43,7 +43,7 @@ def files(lab: Lab, host: str, path: str) -> list[str]:
 
 def volume_names(lab: Lab, host: str) -> list[str]:
     """Return the volumes of the shared pool as known to libvirt on a host, without a refresh."""
-    return list(lab.libvirt(host).storagePoolLookupByName(SHARED["name"]).listVolumes())
+    return volumes_of(lab.libvirt(host).storagePoolLookupByName(SHARED["name"]))
 
 
 def errors_by_host(run: Run) -> dict[str, str]:

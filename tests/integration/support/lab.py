@@ -53,6 +53,12 @@ class Lab:
             raise AssertionError(f"{host}: {shlex.join(command)} ended with {process.returncode}: {process.stderr}")
         return process.stdout
 
+    def files(self, host: str, *directories: str) -> list[str]:
+        """Return the paths of the files in directories of a host, without the trash."""
+        return sorted(
+            self.exec(host, "find", *directories, "-name", TRASH, "-prune", "-o", "-type", "f", "-print").split()
+        )
+
     def libvirt(self, host: str) -> Any:
         """Return the libvirt connection to a host. The session uses one connection per host."""
         if host not in self._connections:
@@ -127,12 +133,17 @@ def _read_existing(read: Callable[[Any], Any], obj: Any) -> list[tuple[str, Any]
         raise
 
 
+def volumes_of(pool: Any) -> list[str]:
+    """Return the names of the volumes that libvirt lists for a pool, without the trash."""
+    return sorted(name for name in pool.listVolumes() if name != TRASH)
+
+
 def volume_names(pool: Any) -> list[str]:
     """Refresh a pool, and return its volumes as pool/name. Inactive pools have no volumes."""
     if not pool.isActive():
         return []
     pool.refresh()
-    return [f"{pool.name()}/{name}" for name in pool.listVolumes() if name != TRASH]
+    return [f"{pool.name()}/{name}" for name in volumes_of(pool)]
 
 
 def domain_dump(domain: Any) -> tuple[Any, ...]:
