@@ -50,15 +50,21 @@ class Host:
 
     def __init__(self, private_host):
         self.name, self._private_host = private_host.name, private_host
+        self.requests = 0
 
     def __getattr__(self, method):
         def request(*arguments):
+            self.requests += 1
             answer = self._private_host.request(method, *arguments)
             if "error" in answer:
                 raise HostError(f"{method} {arguments}: {answer['error']}")
             return answer["result"]
 
         return request
+
+
+def _has_crashed(result):
+    return result.get("msg", "").startswith("defect") or "Internal error in kvmops" in result.get("msg", "")
 
 
 class World:
@@ -82,6 +88,7 @@ class World:
         # Deleted VMs that can be restored, with their disks and templates.
         self.trash = {}
         self.pick, self.fault, self.log, self.seen = Picker(0), None, [], {}
+        self._observed = None
         self._writes = self._files = 0
 
     def vm(self, condition=lambda _vm: True, transient=False):
@@ -121,11 +128,12 @@ class World:
         return any(path in files for path, _marks in self.borrowers.values())
 
     def observe(self):
+        """Read the hosts, unless nothing has happened since the last time."""
         detached = self.detached()
-        self.seen = {
-            host: host.observe([disk.source for disk in detached if disk.host is host and disk.source])
-            for host in self.hosts
-        }
+        if self._observed != ([host.requests for host in self.hosts], detached):
+            sources = {host: [disk.source for disk in detached if disk.host is host] for host in self.hosts}
+            self.seen = {host: host.observe(sources[host]) for host in self.hosts}
+            self._observed = ([host.requests for host in self.hosts], detached)
 
     def virsh(self, vm, command, *arguments):
         self.log.append(shlex.join(["virsh", command, vm.name, *arguments]))
@@ -163,7 +171,7 @@ class World:
         if not result.get("failed"):
             return result
         self.log[-1] += f"\n      failed: {result['msg']}"
-        require("defect" not in result["msg"], "the module has crashed")
+        require(not _has_crashed(result), "the module has crashed")
         require(may_refuse or may_fail, "an ordinary task was refused")
         require(not predicted.get("failed") or self._state() == before, "a refused task has changed something")
         return None
@@ -181,8 +189,7 @@ class World:
             for each in self.hosts:
                 each.limit_space(None)
             note = f"with {amount} free bytes: {result.get('msg', 'ok')}"
-        if result or kind != "kill":
-            require("defect" not in result.get("msg", ""), f"the module has crashed {note}")
+        require(not _has_crashed(result), "the module has crashed", note)
         if result and not result.get("failed"):
             self.log[-1] += f"\n      {note}" * (kind != "kill")
             return result
