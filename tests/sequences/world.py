@@ -85,7 +85,7 @@ class World:
         self.migrated = set()
         # VMs that are never started, and have an image of another VM as their disk: its path and marks by name.
         self.borrowers = {}
-        # Deleted VMs that can be restored, with their disks and templates.
+        # What can be restored, by kind and name.
         self.trash = {}
         self.pick, self.fault, self.log, self.seen = Picker(0), None, [], {}
         self._observed = None
@@ -113,6 +113,14 @@ class World:
         self.disks = [disk for disk in self.disks if disk not in disks]
         if may_stay:
             self.tolerated.update(path for disk in disks for path in disk.files)
+
+    def allow_only_kills(self):
+        """Give the task of this step enough space. In a full pool, the trash keeps nothing."""
+        self.fault = None if self.is_full else self.fault
+
+    @property
+    def is_full(self):
+        return bool(self.fault) and self.fault[0] == "space"
 
     def view(self, vm):
         """Return what was last seen of a VM."""

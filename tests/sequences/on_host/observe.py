@@ -80,6 +80,7 @@ def _disk(node):
         store = store.find("backingStore")
     return {
         **read_disk(sources, complete=store is not None),
+        "type": node.get("type"),
         "transient": node.find("transient") is not None,
         "alias": "".join(node.xpath("alias/@name")),
     }

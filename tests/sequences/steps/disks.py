@@ -94,11 +94,15 @@ def delete_volume(world):
     seen = world.seen[host]
     path = world.pick.one(path for path in seen["files"] if (host, path) not in world.bases)
     used = {*seen["backing"].values(), *(file for view in seen["vms"].values() for file in files_of(view))}
+    used.update(file for vm in world.vms.values() if vm.previous for file in vm.previous[1].files)
     pool, name = _volume(path)
     wipe = {"wipe": "zero"} if world.pick.chance(0.2) else {}
     if world.task(host, "kvm_volume", {"pool": pool, "name": name, "state": "absent", **wipe}, path in used):
-        world.discard([disk for disk in world.detached() if disk.files[0] == path], may_stay=True)
-        world.trash.clear()  # it may have been a backing image of a deleted VM
+        disks = [disk for disk in world.detached() if disk.files[0] == path]
+        world.discard(disks, may_stay=True)
+        world.trash.clear()  # a deleted VM may have needed it
+        if disks and disks[0].files == [path] and not wipe and not world.is_full:
+            world.trash["volume", name] = (pool, disks[0])
 
 
 @step(1.5)

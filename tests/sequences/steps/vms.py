@@ -69,7 +69,9 @@ def set_power(world):
 def set_stateless(world):
     vm = world.vm(lambda vm: not vm.encrypted)
     stateless = not world.view(vm)["config"]["disks"]["sda"]["transient"]
-    change_vm(world, vm, may_refuse=bool(vm.snapshots) or world.is_lent(vm), stateless=stateless)
+    # libvirt has no transient disks of the type "volume".
+    has_volumes = any(disk["type"] == "volume" for disk in world.view(vm)["config"]["disks"].values())
+    change_vm(world, vm, may_refuse=vm.snapshots or has_volumes or world.is_lent(vm), stateless=stateless)
 
 
 @step(3, ANY)
@@ -110,9 +112,9 @@ def delete_vm(world):
     world.task(vm.host, module, {**options, **days, **other_hosts(world, vm.host)})
     forget(world, vm, files if not remove_disks or is_lent else ())
     if remove_disks:
-        _delete_disks(world, vm)
-        if not days and not is_lent and vm.persistent and not (world.fault and world.fault[0] == "space"):
-            world.trash[vm.name] = vm
+        disks = _delete_disks(world, vm)
+        if not days and not is_lent and vm.persistent and not world.is_full:
+            world.trash["vm", vm.name] = (vm, disks, dict(world.templates))
 
 
 def forget(world, vm, kept=None):
@@ -122,15 +124,17 @@ def forget(world, vm, kept=None):
     if kept is None or kept:
         world.with_kept_volumes.add(vm.name)
     vm.set_power("stopped")
-    world.trash.pop(vm.name, None)
+    world.trash.pop(("vm", vm.name), None)
     del world.vms[vm.name]
 
 
 def _delete_disks(world, vm):
-    """Disks in the configuration are deleted. Disks that a VM of this name had earlier may be deleted."""
+    """Discard and return the disks of a VM. Disks that a VM of this name had earlier may be deleted too."""
     previous = [vm.previous[1]] if vm.previous and vm.previous[1] in world.detached() else []
-    world.discard([*vm.config.values(), *previous])
+    disks = [*vm.config.values(), *previous]
+    world.discard(disks)
     others = [disk for disk in world.detached() if disk.vm == vm.name]
     world.discard(others, may_stay=True)
     if others:
         world.with_kept_volumes.add(vm.name)
+    return disks

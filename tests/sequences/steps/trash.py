@@ -1,0 +1,54 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Restore from the trash, and empty it."""
+
+from tests.sequences.oracle import require
+from tests.sequences.steps import step
+from tests.sequences.steps.common import ANY
+from tests.sequences.steps.templates import add_template, template_files
+from tests.sequences.world import NotPossibleError
+
+
+@step(8, ANY, trash=True)
+def restore_vm(world):
+    name = world.pick.one(key for kind, key in world.trash if kind == "vm")
+    vm, disks, templates = world.trash["vm", name]
+    is_taken = name in world.vms
+    if is_taken and world.vms[name].host is not vm.host:
+        raise NotPossibleError
+    world.allow_only_kills()
+    result = world.task(vm.host, "kvm_trash", {"state": "restored", "names": [name]})
+    if is_taken:
+        require(result.get("warnings"), "a VM was not restored, and there is no warning", name)
+        return
+    world.trash.pop(("vm", name), None)
+    world.vms[name] = vm
+    world.disks += disks
+    world.observe()
+    for label, marks in templates.items():
+        if label not in world.templates and template_files(label)[0] in world.seen[vm.host]["files"]:
+            add_template(world, label, marks)
+
+
+@step(8, trash=True)
+def restore_volume(world):
+    name = world.pick.one(key for kind, key in world.trash if kind == "volume")
+    pool, disk = world.trash["volume", name]
+    if disk.files[0] in world.seen[disk.host]["files"]:
+        raise NotPossibleError
+    world.allow_only_kills()
+    world.task(disk.host, "kvm_trash", {"state": "restored", "names": [name], "pool": pool})
+    world.trash.pop(("volume", name), None)
+    world.disks.append(disk)
+    world.with_kept_volumes.add(disk.vm)
+
+
+@step(0.4, ANY, trash=True)
+def empty_trash(world):
+    for host in world.hosts:
+        world.task(host, "kvm_trash", {"state": "absent", "all": True})
+    world.trash.clear()
+    world.observe()
+    left = [name for seen in world.seen.values() for name in seen["trash"]]
+    require(not left, "the trash is not empty", left)
