@@ -17,11 +17,12 @@ Facts = Mapping[str, Any]
 
 @dataclass
 class Deleted:
-    """A deleted VM of a cluster. `hosts` see its entry, and `origin` has deleted it, if that host is known."""
+    """A deleted VM of a cluster. `origin` has deleted it, if that host is known."""
 
     entry: Facts
     cluster: str
-    hosts: list[str]
+    # The hosts that see its entry, with the number of its pools that they have.
+    hosts: dict[str, int]
     origin: str = ""
 
 
@@ -60,8 +61,8 @@ def _deleted_vms(hosts: Mapping[str, Facts]) -> list[Deleted]:
         for entry in (entry for entry in host["trash"]["entries"] if entry["kind"] == "vm"):
             origin = names.get(entry["host"], "")
             cluster = hosts[origin or name]["cluster"]
-            item = found.setdefault(entry["id"], Deleted(entry, cluster, [], origin))
-            item.hosts.append(name)
+            item = found.setdefault(entry["id"], Deleted(entry, cluster, {}, origin))
+            item.hosts[name] = len(entry["pools"])
     return sorted(found.values(), key=lambda item: str(item.entry["deleted"]))
 
 
@@ -100,9 +101,8 @@ def _host_for(item: Deleted, hosts: Mapping[str, Facts]) -> str:
     """Return the host that had the VM. If it is silent or in maintenance, another one that sees the entry is used."""
 
     def rank(name: str) -> tuple[int, ...]:
-        seen = next(entry for entry in hosts[name]["trash"]["entries"] if entry["id"] == item.entry["id"])
         is_closed = bool(hosts[name]["info"].get("in_maintenance"))
-        return hosts[name]["cluster"] != item.cluster, -len(seen["pools"]), is_closed, name != item.origin
+        return hosts[name]["cluster"] != item.cluster, -item.hosts[name], is_closed, name != item.origin
 
     return min(item.hosts, key=rank)
 

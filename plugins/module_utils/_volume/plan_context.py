@@ -91,7 +91,8 @@ def read_context(host: Hypervisor, spec: VolumeSpec, current: VolumeState | None
         running_vm=disk_of_running(host, current.path) if current and users else None,
         running_users=[user for user in users if _is_running(host, user)],
         pool_type=type_of_pool(host, ref.pool),
-        free=pool_free(host, ref.pool) + (current.allocation if current and spec.image else 0),
+        free=host.cached(f"free {ref.pool}", lambda: pool_free(host, ref.pool))
+        + (current.allocation if current and spec.image else 0),
         measure=_read_measure(host, spec, current) if current and not users and not incomplete else None,
         incomplete_copies=incomplete_copies(host, ref.pool, ref.name) if is_available else (),
         secret_exists=not spec.secret or (current is not None and not incomplete) or _secret_exists(host, spec.secret),
