@@ -22,7 +22,8 @@ from .._domain_xml.metadata import read_metadata
 from .._storage.changes import CreateVolume, DeleteVolume, require_volume
 from .._storage.cloning import CloneVolume
 from .._storage.formats import record_formats
-from .._storage.gate import ImageInUse, convert_into, delete_volumes
+from .._storage.gate import ImageInUse, delete_volumes
+from .._storage.new_volumes import convert_into
 from .._storage.state import Backing, find_volume
 from .._vm import journal
 from .._vm.changes import require_domain, set_journal

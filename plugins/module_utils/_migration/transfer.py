@@ -12,7 +12,7 @@ from typing import Any
 from .._core.hypervisor import Hypervisor
 from .._core.libs import libvirt
 from .._storage.changes import CreateVolume, require_volume, volume_xml
-from .._storage.gate import copy_to_host, create_volume
+from .._storage.new_volumes import copy_to_host, create_volume
 from .._storage.pool_volumes import initial_allocation
 from .._storage.state import refresh
 from .copies import DiskCopy

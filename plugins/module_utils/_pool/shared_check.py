@@ -23,8 +23,9 @@ from .._libvirt.pool_types import DIRECTORIES
 from .._libvirt.qemu_user import qemu_user
 from .._libvirt.streams import download_bytes
 from .._storage.changes import volume_xml
-from .._storage.gate import create_volume, delete_volumes, fill_volume
+from .._storage.gate import delete_volumes
 from .._storage.markers import MARKER_BYTES, PROBE
+from .._storage.new_volumes import create_volume, fill_volume
 from .._storage.state import active_pools, refresh
 from .._storage.trash import TRASH
 

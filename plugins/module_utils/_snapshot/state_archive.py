@@ -13,7 +13,7 @@ from .._core.errors import KvmError
 from .._core.hypervisor import Hypervisor
 from .._libvirt.streams import download_bytes
 from .._storage.changes import require_volume, volume_xml
-from .._storage.gate import create_volume, fill_volume
+from .._storage.new_volumes import create_volume, fill_volume
 
 
 def write_state(host: Hypervisor, volume_ref: str, contents: Mapping[str, bytes]) -> None:

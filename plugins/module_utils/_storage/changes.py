@@ -20,18 +20,9 @@ from .._core.units import format_size
 from .._core.xml import to_xml
 from .._libvirt.secret_reference import secret_key
 from .formats import detected_format, is_here, misread, record_format
-from .gate import (
-    create_volume,
-    delete_volumes,
-    fill_volume,
-    fill_volume_from,
-    grow_volume,
-    resize_image,
-    shrink_volume,
-    trash_volumes,
-    wipe_created,
-)
+from .gate import delete_volumes, resize_image, shrink_volume, trash_volumes
 from .markers import MARKER_BYTES, marker_name
+from .new_volumes import create_volume, fill_volume, fill_volume_from, grow_volume, wipe_created
 from .pool_volumes import initial_allocation
 from .state import Backing, find_volume, refresh
 from .trash import VOLUME, Deletion

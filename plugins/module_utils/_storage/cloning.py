@@ -12,7 +12,7 @@ from .._core.hypervisor import Hypervisor
 from .._core.plan import Change
 from .changes import reported_size, require_volume, volume_xml
 from .formats import detected_format, is_here, misread, record_format
-from .gate import convert_into, create_volume, grow_volume
+from .new_volumes import convert_into, create_volume, grow_volume
 from .pool_volumes import initial_allocation
 
 

@@ -17,24 +17,24 @@ import io
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
-from typing import Any, BinaryIO
+from typing import Any
 
-from .._core.errors import ConflictError, KvmError
+from .._core.errors import KvmError
 from .._core.hypervisor import NO_STORAGE_VOL, OPERATION_INVALID, Hypervisor, lookup_or_none
 from .._core.libs import libvirt
 from .._core.locks import lock_file
 from .._core.wait import wait_for
 from .._core.xml import parse_xml
-from .._libvirt.streams import forward_stream, open_stream
 from .formats import TEMPLATE_IMAGE
 from .identity import path_of
 from .image_locks import held_image
 from .in_use import ImageUse, Use, read_image_use
 from .kept_disks import forget_kept_disk
 from .markers import MARKER_BYTES, is_marker
+from .new_volumes import upload
 from .state import Backing, find_volume
 from .trash import Deletion, Part, why_no_trash
-from .trash_changes import make_room, move_in, move_out, write_record
+from .trash_changes import move_in, move_out, write_record
 
 _LOCK_SECONDS = 600
 _BUILD_SECONDS = 600
@@ -139,88 +139,6 @@ def attaching(host: Hypervisor, vm: str) -> Iterator[None]:
         yield
 
 
-def create_volume(host: Hypervisor, pool: str, xml: str, flags: int = 0, source: Any = None) -> Any:
-    """Create a volume, or a copy of `source` (virStorageVolCreateXML, virStorageVolCreateXMLFrom).
-
-    libvirt never replaces an existing volume, so the volumes that a run has created contain no data of others. Raise
-    ConflictError if a volume with this name was created after the plan was made.
-    """
-    active, tree = host.require_active_pool(pool), parse_xml(xml)
-    # An overlay starts empty. A thin volume may be larger than its pool.
-    size = 0 if tree.find("backingStore") is not None else int(tree.findtext("capacity") or 0)
-    make_room(host, pool, size, *([source.info()[2]] if source is not None and host.is_local else []))
-    try:
-        volume = active.createXML(xml, flags) if source is None else active.createXMLFrom(xml, source, flags)
-    except libvirt.libvirtError as error:
-        name = tree.findtext("name")
-        if _already_exists(host, pool, name, error.get_error_code()):
-            raise ConflictError(
-                f"volume {pool}/{name} was created by another process during this run, possibly for a VM with this "
-                "name on another host; it was not changed. Use another name, or run the play again."
-            ) from error
-        raise
-    host.created.add(volume.path())
-    return volume
-
-
-def _already_exists(host: Hypervisor, pool: str, name: str, error: int) -> bool:
-    """Return whether a volume already exists. libvirt does not list volumes that it failed to build."""
-    if error == OPERATION_INVALID:
-        # libvirt may have found only the file.
-        host.refreshed.discard(pool)
-        return find_volume(host, pool, name) is not None
-    return host.volume(host.require_active_pool(pool), name) is not None
-
-
-def fill_volume(host: Hypervisor, volume: Any, content: bytes) -> None:
-    """Write to the start of a volume that this run has created (virStorageVolUpload)."""
-    _require_created(host, volume.path())
-    _upload(host, volume, io.BytesIO(content), len(content))
-
-
-def fill_volume_from(host: Hypervisor, volume: Any, path: str, size: int) -> None:
-    """Write a file of `size` bytes to a volume that this run has created."""
-    _require_created(host, volume.path())
-    try:
-        with open(path, "rb") as source:
-            _upload(host, volume, source, size)
-    except OSError as error:
-        raise KvmError(f"The file {path} cannot be read ({error.strerror}); the upload is incomplete.") from error
-
-
-def copy_to_host(host: Hypervisor, source: Any, other: Hypervisor, target: Any) -> None:
-    """Copy the content of a volume into a volume that this run has created on another host, without its holes."""
-    _require_created(other, target.path())
-    with open_stream(host) as download, open_stream(other) as upload:
-        source.download(download, 0, 0, libvirt.VIR_STORAGE_VOL_DOWNLOAD_SPARSE_STREAM)
-        target.upload(upload, 0, 0, libvirt.VIR_STORAGE_VOL_UPLOAD_SPARSE_STREAM)
-        forward_stream(download, upload)
-
-
-def convert_into(
-    host: Hypervisor, path: str, image_format: str, source: str, source_format: str, options: Sequence[str] = ()
-) -> None:
-    """Convert an image with qemu-img into a volume that this run has created."""
-    _require_created(host, path)
-    host.run(["qemu-img", "convert", "-f", source_format, "-O", image_format, *options, source, path])
-
-
-def wipe_created(host: Hypervisor, volume: Any) -> None:
-    """Fill a volume that this run has created with zeros (virStorageVolWipe)."""
-    _require_created(host, volume.path())
-    volume.wipe(0)
-
-
-def grow_volume(volume: Any, capacity: int, running: Any = None) -> None:
-    """Increase the capacity of a volume: virStorageVolResize, or virDomainBlockResize for a disk of a running VM."""
-    if capacity <= volume.info()[1]:
-        return
-    if running is not None:
-        running.blockResize(volume.path(), capacity, libvirt.VIR_DOMAIN_BLOCK_RESIZE_BYTES)
-    else:
-        volume.resize(capacity, 0)
-
-
 def shrink_volume(host: Hypervisor, volume: Any, capacity: int, assume_unused: bool = False) -> None:
     """Reduce the capacity of a volume.
 
@@ -242,18 +160,7 @@ def resize_image(
 def overwrite_volume(host: Hypervisor, volume: Any, content: bytes) -> None:
     """Overwrite a small volume that this collection manages. Raise ImageInUse if a VM uses it."""
     with unused(host, [volume.path()], assume_unused=True):
-        _upload(host, volume, io.BytesIO(content), len(content))
-
-
-def _require_created(host: Hypervisor, path: str) -> None:
-    if path not in host.created:
-        raise AssertionError(f"{path} was not created by this run")
-
-
-def _upload(host: Hypervisor, volume: Any, source: BinaryIO, size: int) -> None:
-    with open_stream(host) as stream:
-        volume.upload(stream, 0, size, 0)
-        stream.sendAll(lambda _stream, count, opened: opened.read(count), source)
+        upload(host, volume, io.BytesIO(content), len(content))
 
 
 def trash_volumes(

@@ -24,9 +24,10 @@ from .._core.libs import libvirt
 from .._image.image_info import PreparedImage
 from .._libvirt.streams import sha256_of_volume
 from .._storage.changes import volume_xml
-from .._storage.gate import create_volume, delete_volumes, fill_volume_from, overwrite_volume
+from .._storage.gate import delete_volumes, overwrite_volume
 from .._storage.image_locks import held_image
 from .._storage.in_use import image_use
+from .._storage.new_volumes import create_volume, fill_volume_from
 from .._storage.state import refresh
 from .._template.library import Template
 from .state import VolumeStamp, read_current, template_pool, volume_stamp

@@ -13,7 +13,8 @@ from typing import Any
 from .._core.errors import KvmError
 from .._core.hypervisor import Hypervisor
 from .._storage.changes import volume_xml
-from .._storage.gate import create_volume, delete_volumes, fill_volume
+from .._storage.gate import delete_volumes
+from .._storage.new_volumes import create_volume, fill_volume
 from .._storage.remote_files import temporary_pool
 
 _TPM_STATE = "/var/lib/libvirt/swtpm"

@@ -17,8 +17,9 @@ from .._core.hypervisor import Hypervisor
 from .._core.plan import Change
 from .._core.units import MIB, format_size
 from .._storage.changes import require_volume, volume_xml
-from .._storage.gate import convert_into, create_volume, delete_volumes, unused
+from .._storage.gate import delete_volumes, unused
 from .._storage.measuring import Measure, qemu_img
+from .._storage.new_volumes import convert_into, create_volume
 from .._storage.state import read_volume, refresh, volume_state
 from .._storage.users import volume_in_use_by
 

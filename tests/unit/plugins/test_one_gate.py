@@ -65,6 +65,15 @@ ALLOWED: dict[str, set[str]] = {
     "snapshots, whose images are removed separately, or are part of the images that the VM uses": {
         "module_utils/_snapshot/changes.py:apply delete",
     },
+    "volumes that this run has created, uploads that the gate has checked, and growth": {
+        "module_utils/_storage/new_volumes.py:convert_into qemu-img convert",
+        "module_utils/_storage/new_volumes.py:copy_to_host upload",
+        "module_utils/_storage/new_volumes.py:create_volume createXMLFrom",
+        "module_utils/_storage/new_volumes.py:grow_volume blockResize",
+        "module_utils/_storage/new_volumes.py:grow_volume resize",
+        "module_utils/_storage/new_volumes.py:upload upload",
+        "module_utils/_storage/new_volumes.py:wipe_created wipe",
+    },
     "the trash, into which only the gate moves images": {
         "module_utils/_storage/trash_changes.py:_write open",
         "module_utils/_storage/trash_changes.py:_write os.replace",

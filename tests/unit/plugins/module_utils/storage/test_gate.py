@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import WaitTimeoutError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage import gate
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage import gate, new_volumes
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate import ImageInUse
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeImageUse, FakeLibvirtObject, FakeStream, failure
@@ -153,10 +153,10 @@ def test_unused_rejects_images_in_use(host: Hypervisor, image_use: FakeImageUse)
 
 Write = Callable[[Hypervisor, FakeLibvirtObject], None]
 FILLING: dict[str, Write] = {
-    "bytes": lambda host, volume: gate.fill_volume(host, volume, b"x"),
-    "a file": lambda host, volume: gate.fill_volume_from(host, volume, "/dev/null", 0),
-    "zeros": gate.wipe_created,
-    "an image": lambda host, volume: gate.convert_into(host, volume.path(), "raw", "/p/b", "raw"),
+    "bytes": lambda host, volume: new_volumes.fill_volume(host, volume, b"x"),
+    "a file": lambda host, volume: new_volumes.fill_volume_from(host, volume, "/dev/null", 0),
+    "zeros": new_volumes.wipe_created,
+    "an image": lambda host, volume: new_volumes.convert_into(host, volume.path(), "raw", "/p/b", "raw"),
 }
 
 
@@ -173,12 +173,12 @@ def test_fill_requires_volume_of_this_run(host: Hypervisor, pool: Pool, fill: Wr
     # libvirt does not replace an existing volume.
     pool.results["createXML"] = failure(libvirt.VIR_ERR_STORAGE_VOL_EXIST)
     with pytest.raises(libvirt.libvirtError):
-        gate.create_volume(host, "p", "<volume/>")
+        new_volumes.create_volume(host, "p", "<volume/>")
     with pytest.raises(AssertionError, match="/p/a was not created by this run"):
         fill(host, volume)
     assert (volume.calls, executed) == ([], [])
     pool.results["createXML"] = volume
-    fill(host, gate.create_volume(host, "p", "<volume/>"))
+    fill(host, new_volumes.create_volume(host, "p", "<volume/>"))
     assert len(volume.calls) + len(executed) == 1
 
 
