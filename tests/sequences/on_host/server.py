@@ -23,6 +23,7 @@ from tests.sequences.on_host.observe import POOLS, observe
 
 SOCKETS = "/dev/shm/kvmops-sequences"
 SECRET_UUID = "5e9e0ce5-0000-4000-8000-000000000001"
+_RECORDS = "/var/lib/kvmops-datacenter"
 _POOL_SIZE = 1 << 30
 _QEMU_CONF = """
 namespaces = []
@@ -34,6 +35,17 @@ security_driver = "none"
 capability_filters = ["cpu-unavailable-features"]
 migration_port_min = 49300
 migration_port_max = 49363
+"""
+# By default, each opening of an encrypted image takes two seconds. On a fast CPU, the creation can fail with
+# "Unable to get accurate CPU usage".
+_QEMU_IMG = """#!/bin/sh
+for argument; do
+    shift
+    case $argument in *encrypt.format=luks*) argument=$argument,encrypt.iter-time=1 ;; esac
+    set -- "$@" "$argument"
+done
+case $* in create*luks*) for _ in 1 2 3 4; do /usr/bin/qemu-img "$@" && exit; done ;; esac
+exec /usr/bin/qemu-img "$@"
 """
 # Calls of libvirt that change something.
 _CHANGES = (
@@ -54,10 +66,13 @@ def _prepare(is_pair):
     Path("/run/firmware").write_bytes(b"\xf4\xeb\xfd\x90" * 16384)
     subprocess.run(["mount", "--bind", "/run/firmware", "/usr/share/seabios/bios-256k.bin"], check=True)
     subprocess.run(["mount", "-t", "tmpfs", "log", "/var/log/libvirt"], check=True)
+    subprocess.run(["mount", "--mkdir", "-t", "tmpfs", "records", _RECORDS], check=True)
     # There is no systemd for the timer that thaws a guest.
     Path("/srv/bin").mkdir()
     Path("/srv/bin/systemd-run").symlink_to("/bin/true")
     Path("/srv/bin/systemctl").symlink_to("/bin/false")
+    Path("/srv/bin/qemu-img").write_text(_QEMU_IMG)
+    Path("/srv/bin/qemu-img").chmod(0o755)
     os.environ["PATH"] = f"/srv/bin:{os.environ['PATH']}"
     for pool in ("first", "second"):
         Path(POOLS[pool]).mkdir()
@@ -90,7 +105,7 @@ class Host:
                 domain.undefineFlags(flags)
 
     def delete_files(self):
-        for folder in ("/srv/media", *(POOLS[pool] for pool in self.pools)):
+        for folder in ("/srv/media", _RECORDS, *(POOLS[pool] for pool in self.pools)):
             for entry in os.scandir(folder):
                 (shutil.rmtree if entry.is_dir() else os.unlink)(entry.path)
         self.refresh()
