@@ -77,6 +77,10 @@ class Vm:
         return list(dict.fromkeys([*self.config.values(), *self.live.values()]))
 
     @property
+    def snapshot_disks(self):
+        return {disk for snapshot in self.snapshots.values() for disk in snapshot.disks}
+
+    @property
     def pending(self):
         """Whether the next boot changes its disks."""
         return self.power != "stopped" and self.live != self.config

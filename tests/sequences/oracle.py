@@ -134,7 +134,8 @@ def used_files(world, host):
 def _check_orphans(world):
     for host, seen in world.seen.items():
         known = used_files(world, host) | world.tolerated | {path for _host, path in world.bases}
-        orphans = sorted(seen["files"].keys() - known)
+        # A killed run leaves its probe of shared storage, which a run deletes when it is old enough.
+        orphans = sorted(path for path in seen["files"].keys() - known if "/kvmops-check." not in path)
         require(not orphans, "orphaned files", f"{host.name}: {orphans}")
 
 

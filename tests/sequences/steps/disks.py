@@ -37,7 +37,9 @@ def add_disk(world):
     vm = world.vm()
     target = free_target(world, vm)
     options = {"size": "1MiB", "pool": pick_pool(world), "format": "raw" if world.pick.chance(0.2) else "qcow2"}
-    _attach(world, vm, target, options, may_refuse=vm.name in world.with_kept_volumes)
+    # The user can delete a kept volume that has the name of the new one, unless a snapshot needs it.
+    is_taken = any((d.vm, d.target) == (vm.name, target) and d not in vm.snapshot_disks for d in world.detached())
+    _attach(world, vm, target, options, may_refuse=is_taken or vm.name in world.with_kept_volumes)
 
 
 @step(1.5)
@@ -46,8 +48,9 @@ def attach_kept_disk(world):
     target = free_target(world, vm)
     disks = [disk for disk in world.detached() if disk.vm == vm.name and not disk.encrypted]
     # Snapshots of the model find their disks by target.
-    in_snapshots = {disk for snapshot in vm.snapshots.values() for disk in snapshot.disks}
-    disk = world.pick.one((d for d in disks if d.target == target or d not in in_snapshots), key=lambda d: d.target)
+    disk = world.pick.one(
+        (d for d in disks if d.target == target or d not in vm.snapshot_disks), key=lambda d: d.target
+    )
     pool, name = _volume(disk.files[0])
     options = {"pool": pool, "volume": name, "format": disk.source[1]}
     is_lent = any(path in disk.files for path, _marks in world.borrowers.values())
