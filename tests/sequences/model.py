@@ -67,6 +67,7 @@ class Vm:
     identity: list | None = None
     # The images with which it was last started.
     started_with: object = None
+    encrypted_overlays: int = 0
 
     @property
     def active(self):

@@ -6,8 +6,16 @@
 from tests.sequences.oracle import files_of, require
 from tests.sequences.steps import step
 from tests.sequences.steps.common import ANY
+from tests.sequences.world import NotPossibleError
 
 NAMES = ("s1", "s2", "s3", "s4", "before upgrade, phase 1", "template")
+
+
+def _limit_encrypted_overlays(vm):
+    """Each one takes seconds."""
+    if vm.encrypted and vm.encrypted_overlays >= 3:
+        raise NotPossibleError
+    vm.encrypted_overlays += vm.encrypted
 
 
 def _cannot_create(world, vm, external):
@@ -26,6 +34,7 @@ def _cannot_create(world, vm, external):
 def create_snapshot(world):
     vm = world.vm(transient=True)
     name = world.pick.one(name for name in NAMES if name not in vm.snapshots)
+    _limit_encrypted_overlays(vm)
     internal, memory = world.pick.chance(0.15), world.pick.chance(0.2) and vm.active
     external = next((snapshot.external for snapshot in vm.snapshots.values()), not internal)
     options = {"vm": vm.name, "name": name, "external": external, "memory": memory}
@@ -44,6 +53,7 @@ def create_snapshot_without_agent(world):
 def revert(world):
     vm = world.vm(lambda vm: vm.snapshots)
     name = world.pick.one(vm.snapshots)
+    _limit_encrypted_overlays(vm)
     snapshot, detached = vm.snapshots[name], world.detached()
     may_refuse = snapshot.overwritten or world.is_lent(vm)
     if not world.task(vm.host, "kvm_snapshot", {"vm": vm.name, "name": name, "state": "reverted"}, may_refuse):
