@@ -21,7 +21,8 @@ def observe(connection, pools, detached):
     paths = [entry.path for pool in pools for entry in os.scandir(POOLS[pool]) if entry.name != TRASH]
     return {
         "vms": {domain.name(): _vm(domain) for domain in connection.listAllDomains()},
-        "files": {path: stamp(path) for path in paths},
+        # GlusterFS reports sizes and times with a delay.
+        "files": {path: None if path.startswith(POOLS["shared"]) else stamp(path) for path in paths},
         "backing": {path: _backing(path) for path in paths if path.endswith(".qcow2")},
         "trash": sorted(name for pool in pools for _, _, names in os.walk(f"{POOLS[pool]}/{TRASH}") for name in names),
         "detached": {source[0]: read_disk([source]) for source in detached},

@@ -16,7 +16,9 @@ def _cannot_migrate(world, vm):
     has_overlay = any(len(disk.files) > 1 + (".template." in disk.files[-1]) for disk in local)
     # The destination may have a volume of the same name.
     has_namesake = vm.name in world.with_kept_volumes
-    unsupported = vm.power == "saved" or not vm.persistent or world.is_lent(vm) or has_namesake or has_overlay
+    # QEMU cannot migrate a paused VM twice.
+    is_inactive = vm.power == "saved" or (vm.power == "paused" and vm.name in world.migrated)
+    unsupported = is_inactive or not vm.persistent or world.is_lent(vm) or has_namesake or has_overlay
     return unsupported or (has_local_files and (vm.snapshots or vm.encrypted or vm.pending))
 
 
@@ -33,6 +35,8 @@ def _migrate(world, source, vms, **selection):
         return
     for vm in vms:
         vm.host = destination
+        if vm.previous:
+            vm.previous[1].host = destination
         world.migrated.add(vm.name)
     for vm in restarted:
         power = vm.power
