@@ -135,7 +135,8 @@ def _plan_changes(spec: VmSpec, state: VmState | None, context: PlanContext) -> 
         desired = state.power if spec.state == "present" else spec.state
         plan.changes += power.plan_restart(spec.name, desired, spec.timeout, spec.force)
         plan.restart_required = []
-    if state is not None and not state.persistent:
+    if state is not None and state.active:
+        _check_interruption(state, plan, context)
         _keep_transient(spec, state, plan)
     _check_memory(effective, plan.changes, context)
     if state is None or _starts_vm(plan.changes):
@@ -170,8 +171,30 @@ def _stop_first(spec: VmSpec, state: VmState, plan: Plan) -> VmState:
     return replace(state, live=None, power="stopped")
 
 
+def _check_interruption(state: VmState, plan: Plan, context: PlanContext) -> None:
+    """Raise ValidationError if a running VM cannot be saved, or would not start again after a restart."""
+    if not plan.changes or state.live is None:
+        return
+    from . import power
+
+    if any(isinstance(change, power.Save) for change in plan.changes) and state.live.xpath("devices/disk/transient"):
+        raise ValidationError(
+            f"VM '{state.name}' has a transient disk, whose changes cannot be saved; pause it, or shut it down."
+        )
+    only_restarts = _starts_vm(plan.changes) and all(
+        isinstance(change, power.PowerTransition) for change in plan.changes
+    )
+    for path in context.missing_files(state.config) if only_restarts else ():
+        raise ValidationError(
+            f"VM '{state.name}' would not start again, because {path} does not exist; restore the file, or remove it "
+            "from the VM."
+        )
+
+
 def _keep_transient(spec: VmSpec, state: VmState, plan: Plan) -> None:
     """Plan to define a transient VM before it stops. Raise ValidationError if it stays transient with autostart."""
+    if state.persistent:
+        return
     from . import power
 
     if any(isinstance(change, (power.Shutdown, power.PowerOff, power.Save)) for change in plan.changes):

@@ -10,6 +10,8 @@ from __future__ import annotations
 
 import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from functools import partial
+from itertools import filterfalse
 from typing import TYPE_CHECKING, Any, Callable
 
 from .._core.errors import KvmError, NotFoundError, ValidationError
@@ -27,7 +29,7 @@ from .._libvirt.pool_types import POOL_TYPES, PoolType
 from .._network.ports import Port, read_port
 from .._osinfo.requirements import OsRequirements, os_requirements
 from .._storage.formats import known_format
-from .._storage.identity import Identities
+from .._storage.identity import Identities, path_of
 from .._storage.in_use import Use, image_use
 from .._storage.kept_disks import kept_disks
 from .._storage.state import (
@@ -176,6 +178,14 @@ class PlanContext:
         """Return the capacity in bytes of the volume at a path, or None if it belongs to no active pool."""
         volume = self._host.volume_at(path)
         return None if volume is None else int(volume.info()[1])
+
+    def missing_files(self, domain: Any) -> list[str]:
+        """Return the files that a domain XML needs to start, and that are known to be missing."""
+        from . import missing_files
+
+        exists = partial(missing_files.file_exists, self._host)
+        media = (path_of(self._host, drive) for drive in domain.xpath("devices/disk[source[not(@startupPolicy)]]"))
+        return [*missing_files.missing_files(self._host, domain, exists), *filterfalse(exists, media)]
 
     def known_format(self, path: str) -> str | None:
         """Return the format of an image as recorded or as configured in a VM, or None if it is unknown."""

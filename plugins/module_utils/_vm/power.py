@@ -21,7 +21,7 @@ from .._libvirt.domain_status import has_stopped
 from .state import config_of, require_domain
 
 _START_PAUSED = 1  # VIR_DOMAIN_START_PAUSED
-_RUNNING = 1  # VIR_DOMAIN_RUNNING
+_RUNNING, _PAUSED = 1, 3  # virDomainState
 
 
 @contextmanager
@@ -59,8 +59,12 @@ class Start(PowerTransition):
 
     def apply(self, host: Hypervisor) -> None:
         domain = require_domain(host, self.vm)
+        was_saved = domain.hasManagedSaveImage()
         with _unless_reached(domain.isActive):
             domain.create()
+        # A VM that was paused when it was saved is paused again.
+        if was_saved and domain.state()[0] == _PAUSED:
+            domain.resume()
 
 
 class StartPaused(PowerTransition):

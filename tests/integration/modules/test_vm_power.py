@@ -9,7 +9,10 @@ from typing import Any
 
 import pytest
 
+from tests.integration.support.marks import disk, marked
 from tests.integration.support.vms import Vm, plan
+
+__all__ = ["marked"]
 
 # Without a boot device, the firmware halts, and does not respond to shutdown requests.
 BARE: dict[str, Any] = {"memory": "32MiB", "nics": []}
@@ -180,3 +183,19 @@ def test_transient_vm_is_not_changed(vm: Vm, options: dict[str, object]) -> None
     for check in (True, False):
         assert "is transient" in vm.expect_error(check=check, **options)
     assert vm.domain.isActive()
+
+
+def test_vm_that_was_saved_while_paused_runs(marked):
+    marked.define(disk(marked.image("root")))
+    for state in ("paused", "saved", "running"):
+        assert marked.ensure(state=state)["vm"]["state"] == state
+
+
+def test_running_vm_is_not_stopped_for_what_would_fail(marked):
+    iso = marked.image("iso", "raw")
+    drive = f"<disk type='file' device='cdrom'><source file='{iso}'/><target dev='hdc'/></disk>"
+    marked.define(disk(marked.image("root"), more="<transient/>"), drive, start=True)
+    marked.sh("rm", iso)
+    for state, error in (("saved", "has a transient disk"), ("restarted", "would not start again")):
+        assert error in marked.run("kvm_vm", name=marked.name, state=state)["msg"]
+    assert marked.domain.isActive()

@@ -129,6 +129,9 @@ class FakePlanContext(PlanContext):
         volume = self.volume_at(path)
         return volume.capacity if volume else None
 
+    def missing_files(self, domain: Any) -> list[str]:
+        return []
+
     def known_format(self, path: str) -> str | None:
         return self.formats.get(path)
 
