@@ -147,6 +147,8 @@ class VmMetadata(Element):
     installation = ReplacedGroup(_q("installation"), Installation, "")
     migration = ReplacedGroup(_q("migration"), Migration, "")
     snapshots = ElementList(_q("snapshots"), SnapshotDefinition, "", key=("name",))
+    # Only in the definition of a snapshot: an image of it that another tool has overwritten.
+    overwritten = Text(_q("overwritten"))
     # Elements that extra_xml added. They are removed when they are no longer listed.
     extra_xml = ElementList(_q("extra_xml"), ExtraXmlEntry, "", key=("xpath", "xml"))
     journal = ElementList(_q("journal"), JournalEntry, "", key=("operation", "volume"))

@@ -13,7 +13,7 @@ from .._core.hypervisor import Hypervisor
 from .._core.plan import Change
 from .._core.xml import remove_element
 from .._domain_xml.live_methods import CONFIG, LIVE
-from .._domain_xml.metadata import read_metadata
+from .._domain_xml.metadata import edit_metadata, read_metadata
 from .._storage.formats import record_formats
 from .._vm import journal
 from .._vm.changes import write_metadata
@@ -83,6 +83,29 @@ class DeleteSnapshots(Change):
                 _detach_children(domain, snapshots[name], snapshots.values())
             flags = _METADATA_ONLY if snapshots[name].is_external else 0
             domain.snapshotLookupByName(name).delete(flags)
+
+
+@dataclass(frozen=True)
+class MarkOverwritten(Change):
+    """Record that another tool has overwritten an image of a snapshot. A new overlay would hide this."""
+
+    vm: str
+    name: str
+    image: str
+
+    @property
+    def summary(self) -> str:
+        return f"record that snapshot {self.name} was overwritten"
+
+    @property
+    def difference(self) -> tuple[str, Any, Any]:
+        return f"snapshot {self.name}", "present", "overwritten"
+
+    def apply(self, host: Hypervisor) -> None:
+        domain = require_domain(host, self.vm)
+        for snapshot in (snapshot for snapshot in read_snapshots(domain) if snapshot.name == self.name):
+            edit_metadata(snapshot.xml.find("domain"), {"overwritten": self.image})
+            redefine(domain, snapshot.xml, snapshot.is_current)
 
 
 def _detach_children(domain: Any, snapshot: Snapshot, others: Iterable[Snapshot]) -> None:

@@ -22,7 +22,7 @@ from .._vm.disks import volume_of
 from .._vm.plan_context import PlanContext
 from .._vm.snapshots import MEMORY_SUFFIX, STATE_SUFFIX
 from .._vm.state_files import has_state_files
-from .changes import DeleteSnapshots
+from .changes import DeleteSnapshots, MarkOverwritten
 from .cleanup import Step
 from .create import CreateSnapshot
 from .freeze import freeze, is_frozen
@@ -66,6 +66,16 @@ class SnapshotPlanner:
 
     def plan(self) -> Plan:
         """Return the plan. Raise ValidationError with the reason if the request is impossible."""
+        plan = self._requested()
+        for snapshot in self._vm.snapshots if plan.changes and self._spec.state != FROZEN else ():
+            for image in self._vm.overwritten(snapshot)[:1] if not snapshot.overwritten else ():
+                plan.changes.insert(0, MarkOverwritten(self._spec.vm, snapshot.name, image))
+                plan.warnings.append(
+                    f"the content of snapshot '{snapshot.name}' is lost: {image} was written to since."
+                )
+        return plan
+
+    def _requested(self) -> Plan:
         spec, plan = self._spec, Plan(self._spec.vm)
         self._check_idle()
         if spec.state == FROZEN:
@@ -114,9 +124,24 @@ class SnapshotPlanner:
             return
         images = self._vm.images(without=names)
         if names:
+            self._check_internal(names)
             plan.changes.append(DeleteSnapshots.planned(self._spec.vm, names, images))
             plan.warnings += self._detached(names, images)
         plan.changes += self._clean_up(images, plan, self._vm.state.active)
+
+    def _check_internal(self, names: Sequence[str]) -> None:
+        """Raise ValidationError for internal snapshots whose images the running VM does not have open."""
+        state = self._vm.state
+        if state.live is None or not state.active:
+            return
+        live = {target_of(disk): source_of(disk) for disk in state.live.iterfind("devices/disk")}
+        for snapshot in (found for found in self._vm.snapshots if found.name in names and not found.is_external):
+            for disk in snapshot.xml.iterfind("domain/devices/disk"):
+                if live.get(target_of(disk)) != source_of(disk):
+                    raise ValidationError(
+                        f"VM '{state.name}' runs with another image in {target_of(disk)} than its internal snapshot "
+                        f"'{snapshot.name}' has, so libvirt cannot delete the snapshot; shut down the VM first."
+                    )
 
     def _detached(self, names: Sequence[str], images: VmImages) -> list[str]:
         """Return a warning for each overlay of these snapshots that has the latest content of a detached disk."""

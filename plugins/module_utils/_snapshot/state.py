@@ -132,12 +132,14 @@ class VmWithSnapshots:
 
     def overwritten(self, snapshot: Snapshot) -> list[str]:
         """Return the images of an external snapshot that were written to since, such as by `virsh blockcommit`."""
-        written = set(map(self.image_of, self.disks))
-        for other in self._external:
-            # A later snapshot has frozen the image again.
-            written.update(self.images_of(other).values() if other.name in self.subtree(snapshot.name)[1:] else ())
+        written, later = set(map(self.image_of, self.disks)), self.subtree(snapshot.name)[1:]
+        # A later snapshot has frozen the image again.
+        written.update(
+            image for other in self._external if other.name in later for image in self.images_of(other).values()
+        )
         images = self.images_of(snapshot).values() if snapshot.is_external else ()
-        return [lower for image in images for lower in chain(image, self.backing) if lower in written]
+        found = [lower for image in images for lower in chain(image, self.backing) if lower in written]
+        return found + ([self.image_of(snapshot.overwritten)] if snapshot.overwritten else [])
 
     def images(self, without: Sequence[str] = (), reverted: Snapshot | None = None) -> VmImages:
         """Return the images after some snapshots were deleted, or after the VM was reverted to a snapshot."""

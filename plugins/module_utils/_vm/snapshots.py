@@ -87,6 +87,12 @@ class Snapshot:
         return [] if domain is None else journal.volumes_of(read_metadata(domain), journal.SNAPSHOT)
 
     @property
+    def overwritten(self) -> str:
+        """Return the image that was found to be overwritten by another tool, or ""."""
+        domain = self.xml.find("domain")
+        return "" if domain is None else str(read_metadata(domain).get("overwritten", ""))
+
+    @property
     def state_volume(self) -> str:
         """Return the volume ("pool/name") with the firmware variables and the TPM state, or ""."""
         return next((volume for volume in self.volumes if volume.endswith(STATE_SUFFIX)), "")
