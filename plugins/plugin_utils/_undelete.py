@@ -11,6 +11,7 @@ from fnmatch import fnmatchcase
 from typing import Any
 
 from ..module_utils._core.errors import ValidationError
+from ..module_utils._core.units import KIB, format_size
 
 Facts = Mapping[str, Any]
 
@@ -84,7 +85,7 @@ def _check_words(words: Sequence[str], deleted: Sequence[Deleted], existing: Seq
     if unknown:
         raise ValidationError(
             f"kvm_select: the trash has no VM for {', '.join(unknown)}; run the playbook without kvm_select to list "
-            "it. Nothing was changed."
+            "it. An ID is gone after its restore. Nothing was changed."
         )
 
 
@@ -109,17 +110,23 @@ def _host_for(item: Deleted, hosts: Mapping[str, Facts]) -> str:
 
 def _taken(entry: Facts, host: str, is_error: bool) -> str:
     text = (
-        f"{entry['name']}: not restored, because {host} has another VM with this name. To get the deleted one, delete "
-        f"the present one with its disks, which moves it to the trash, and set kvm_select={entry['id']}."
+        f"{entry['name']}: exists on {host}, and is not changed. The trash has another VM with this name "
+        f"({_details(entry)}). Only if you want that one instead, delete the present one with its disks, which moves "
+        f"it to the trash, and set kvm_select={entry['id']}."
     )
     if is_error:
         raise ValidationError(f"{text} Nothing was changed.")
     return text
 
 
+def _details(entry: Facts) -> str:
+    fleet = f", fleet {entry['fleet']}" if entry.get("fleet") else ""
+    return f"deleted {entry['deleted']}, {format_size(entry['size'] // KIB * KIB)} of data{fleet}"
+
+
 def _described(item: Deleted) -> str:
     entry = item.entry
     return (
-        f"{entry['name']}: {entry['reason']} on {item.origin or entry['host']} at {entry['deleted']}, expires "
+        f"{entry['name']}: {entry['reason']} on {item.origin or entry['host']} ({_details(entry)}), expires "
         f"{entry['expires']}, ID {entry['id']}"
     )

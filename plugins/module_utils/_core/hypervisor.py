@@ -120,9 +120,9 @@ class Hypervisor:
         self.assumptions: list[str] = []
         # Images on shared storage that are in use by other hosts.
         self.other_hosts = OtherHosts({}, is_set=False)
-        # Days that deleted guest data stays in the trash, and the reason why a pool deletes it at once, for plans.
+        # Days that deleted guest data stays in the trash, and a function that adds its effects to each plan.
         self.trash_days = TRASH_DAYS
-        self.why_no_trash: Callable[[str], str] = lambda _pool: ""
+        self.review: Callable[[Any], None] = lambda _plan: None
         # Warnings of this run that belong to no plan.
         self.warnings: list[str] = []
         # For each image path, the VMs of this run whose plans use it.

@@ -43,6 +43,15 @@ class PlanEntry:
     trash: str = field(default="", compare=False)
 
 
+@dataclass(frozen=True)
+class Room:
+    """The bytes that a change writes to a pool `now`, and to which a guest can fill its volume `later`."""
+
+    pool: str
+    now: int
+    later: int = 0
+
+
 class Change:
     """A change of one object.
 
@@ -51,6 +60,11 @@ class Change:
     """
 
     when: str = NOW
+
+    @property
+    def room(self) -> Room | None:
+        """Return the space that this change needs, for which the trash gives way."""
+        return None
 
     @property
     def trash(self) -> str:
@@ -321,7 +335,7 @@ def _make_plan(host: Hypervisor, resource: Resource[Spec], spec: Spec) -> Outcom
     try:
         with libvirt_errors(name):
             plan = resource.plan(host, spec)
-            plan.no_trash = {entry.trash: host.why_no_trash(entry.trash) for entry in plan.entries() if entry.trash}
+            host.review(plan)
         plan.warnings += host.assumptions[assumption_count:]
         return Outcome(name, plan)
     except KvmError as error:

@@ -9,13 +9,14 @@ not use.
 
 from __future__ import annotations
 
+from dataclasses import field
 from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.errors import ConflictError, KvmError, WaitTimeoutError
 from .._core.hypervisor import Hypervisor, from_libvirt_error
 from .._core.libs import libvirt
-from .._core.plan import Change
+from .._core.plan import Change, Room
 from .._core.xml import parse_xml, to_xml
 from .._domain_xml.devices.disk import Disk, set_disk_source
 from .._domain_xml.metadata import read_metadata
@@ -25,6 +26,7 @@ from .._storage.formats import record_formats
 from .._storage.gate import ImageInUse, delete_volumes
 from .._storage.new_volumes import convert_into
 from .._storage.state import Backing, find_volume
+from .._storage.trash_changes import make_room
 from .._vm import journal
 from .._vm.changes import require_domain, set_journal
 from . import block_copy
@@ -51,6 +53,8 @@ class Move:
     keep_source: bool = False
     # Format of the source volume in the XML of the VM.
     source_format: str = "qcow2"
+    # Bytes to copy.
+    size: int = field(default=0, compare=False)
 
     @property
     def destination(self) -> str:
@@ -102,6 +106,10 @@ class MoveDisk(Change):
         return f"disk {self.move.disk}", self.move.source, self.move.destination
 
     @property
+    def room(self) -> Room:
+        return Room(self.move.pool, self.move.size)
+
+    @property
     def resumed(self) -> bool:
         """Return whether an interrupted run has already created the journal entry and the volume."""
         return False
@@ -113,6 +121,7 @@ class MoveDisk(Change):
         """
         move = self.move
         if not self.resumed:
+            make_room(host, move.pool, move.size)
             self._write_journal(host)
         try:
             self.copy(host)

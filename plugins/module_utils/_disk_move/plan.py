@@ -289,9 +289,10 @@ def _plan_move(task: DiskTask, volume: VolumeState, context: DiskMoveContext, pl
     new_volume_directory(task.label, pool, new_format, context)
     check_free_name(task.spec.name, pool, name, context)
     backing = volume.backing if (old_format, new_format) == ("qcow2", "qcow2") and not task.move.flatten else None
-    _check_space(task, pool, _required_space(volume, new_format, backing is not None, context), context)
+    size = _required_space(volume, new_format, backing is not None, context)
+    _check_space(task, pool, size, context)
     names = (task.spec.name, task.name, target_of(task.current_node), _volume_ref(volume), pool, name, new_format)
-    move = Move(*names, context.disk_kind(pool), volume.capacity, backing, task.move.keep_source, old_format)
+    move = Move(*names, context.disk_kind(pool), volume.capacity, backing, task.move.keep_source, old_format, size)
     if task.active:
         return _with_source_deletion(MoveRunning(move, task.spec.bandwidth, task.spec.timeout), volume, context, plan)
     if backing and not context.is_here(volume.path):

@@ -17,6 +17,7 @@ from .._core.plan import Plan
 from .._domain_xml.devices.disk import source_of, target_of, written_disks
 from .._storage.in_use import image_use
 from .._storage.state import chain
+from .._storage.trash import why_no_trash
 from .._vm import journal
 from .._vm.disks import volume_of
 from .._vm.missing_files import eject_missing_media, file_exists, missing_files
@@ -44,7 +45,7 @@ def plan_revert(host: Hypervisor, vm: VmWithSnapshots, name: str, plan: Plan) ->
     start = vm.state.active or any(entry.get("running") for entry in entries)
     volumes = [vm.volumes[image] for image in vm.images_of(snapshot).values() if image in vm.volumes]
     state = ""
-    if volumes and has_state_files(vm.state.config) and host.trash_days and not host.why_no_trash(volumes[0].pool):
+    if volumes and has_state_files(vm.state.config) and not why_no_trash(host, volumes[0].pool):
         state = f"{volumes[0].pool}/{new.name(volumes[0].pool, '', STATE_SUFFIX)}"
     listed, files = tuple(images.unneeded()), tuple(images.volume_refs(images.files))
     return RevertSnapshot(vm.state.name, name, overlays, listed, start, stacks, files, state), images

@@ -15,12 +15,13 @@ from .._core.dataclass import dataclass
 from .._core.errors import ConflictError, KvmError, NotFoundError
 from .._core.hypervisor import Hypervisor
 from .._core.libs import etree, libvirt
-from .._core.plan import Change, PlanEntry
+from .._core.plan import Change, PlanEntry, Room
 from .._core.units import format_size
-from .._core.xml import to_xml
+from .._core.xml import parse_xml, to_xml
 from .._libvirt.secret_reference import secret_key
 from .formats import detected_format, is_here, misread, record_format
 from .gate import delete_volumes, resize_image, shrink_volume, trash_volumes
+from .identity import Identities
 from .markers import MARKER_BYTES, marker_name
 from .new_volumes import create_volume, fill_volume, fill_volume_from, grow_volume, wipe_created
 from .pool_volumes import initial_allocation
@@ -136,6 +137,10 @@ class CreateVolume(Change):
             facts["preallocation"] = self.preallocation
         return f"volume {self.pool}/{self.name}", None, facts
 
+    @property
+    def room(self) -> Room:
+        return Room(self.pool, self.capacity if self.preallocation in ("falloc", "full") else 0, self.capacity)
+
     def apply(self, host: Hypervisor) -> None:
         """Create the volume (virStorageVolCreateXML). Raise ConflictError if it already exists.
 
@@ -180,7 +185,6 @@ class ResizeVolume(Change):
         libvirt opens the volume in the detected format. If that is wrong, qemu-img resizes it.
         """
         volume = require_volume(host, self.pool, self.name)
-        make_room(host, self.pool, self.capacity - self.before)
         domain = host.domain(self.running) if self.running else None
         running = domain if domain is not None and domain.isActive() else None
         if running is None and detected_format(volume) != self.format:
@@ -188,12 +192,19 @@ class ResizeVolume(Change):
         elif self.capacity < self.before:
             shrink_volume(host, volume, self.capacity, self.assume_unused)
         else:
-            grow_volume(volume, self.capacity, running)
+            grow_volume(volume, self.capacity, running, "" if running is None else _target_of(host, running, volume))
 
     def _resize_with_qemu_img(self, host: Hypervisor, path: str) -> None:
         if not is_here(host, path):
             raise misread(f"{self.pool}/{self.name}", self.format)
         resize_image(host, path, self.format, self.capacity, self.capacity < self.before, self.assume_unused)
+
+
+def _target_of(host: Hypervisor, domain: Any, volume: Any) -> str:
+    """Return the target of the disk of a running VM that has a volume, or "". libvirt compares paths as text."""
+    image_of = Identities(host).of
+    disks = parse_xml(domain.XMLDesc(0)).iterfind("devices/disk")
+    return next((disk.find("target").get("dev") for disk in disks if image_of(disk) == image_of(volume.path())), "")
 
 
 @dataclass(frozen=True)
@@ -218,6 +229,10 @@ class UploadVolume(Change):
         return [replace(line, trash=self.pool if self.replaces else "") for line in super().lines()]
 
     @property
+    def room(self) -> Room:
+        return Room(self.pool, self.size)
+
+    @property
     def needs_file(self) -> bool:
         return not self.path
 
@@ -235,6 +250,7 @@ class UploadVolume(Change):
             raise KvmError(f"The file {self.path} cannot be read; nothing was changed.")
         reason = "it was replaced by an upload" if self.replaces else AT_ONCE
         DeleteVolume(self.pool, self.name, assume_unused=self.assume_unused, reason=reason).apply(host)
+        make_room(host, self.pool, self.size)
         with marked_incomplete(host, self.pool, self.name):
             volume = _new_raw(host, self, self.size)
             fill_volume_from(host, volume, self.path, self.size)

@@ -5,15 +5,17 @@
 
 from __future__ import annotations
 
+from dataclasses import field
 from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.hypervisor import Hypervisor
-from .._core.plan import Change
+from .._core.plan import Change, Room
 from .changes import reported_size, require_volume, volume_xml
 from .formats import detected_format, is_here, misread, record_format
 from .new_volumes import convert_into, create_volume, grow_volume
 from .pool_volumes import initial_allocation
+from .trash_changes import make_room
 
 
 @dataclass(frozen=True)
@@ -33,6 +35,12 @@ class CloneVolume(Change):
     # UUID or usage of the secret that encrypts the copy with LUKS.
     secret: str = ""
     source_format: str = "qcow2"
+    # Bytes to copy.
+    size: int = field(default=0, compare=False)
+
+    @property
+    def room(self) -> Room:
+        return Room(self.pool, self.size, self.capacity)
 
     @property
     def summary(self) -> str:
@@ -55,6 +63,7 @@ class CloneVolume(Change):
         the copy.
         """
         source = require_volume(host, self.source_pool, self.source_name)
+        make_room(host, self.pool, self.size)
         copy = (self._copy_with_libvirt if self._is_detected(source) else self._copy_with_qemu_img)(host, source)
         record_format(host, copy.path(), self.format)
         grow_volume(copy, self.capacity)

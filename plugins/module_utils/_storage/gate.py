@@ -33,7 +33,7 @@ from .kept_disks import forget_kept_disk
 from .markers import MARKER_BYTES, is_marker
 from .new_volumes import upload
 from .state import Backing, find_volume
-from .trash import Deletion, Part, why_no_trash
+from .trash import Deletion, Part, warn_without_trash, why_no_trash
 from .trash_changes import move_in, move_out, write_record
 
 _LOCK_SECONDS = 600
@@ -177,8 +177,8 @@ def trash_volumes(
             pool, _slash, name = volume_ref.partition("/")
             if not os.path.isdir(volume.path()):
                 backing.setdefault(pool, {})[name] = use.backing_chain(volume.path())
-        parts = [write_record(host, deletion, pool, backing[pool]) for pool in backing if _has_trash(host, pool)]
-        for part in parts:
+        pools = [pool for pool in backing if _has_trash(host, pool)]
+        for part in [write_record(host, deletion, pool, backing[pool], pools) for pool in pools]:
             for name in backing[part.pool]:
                 move_in(part, name)
 
@@ -186,10 +186,9 @@ def trash_volumes(
 
 
 def _has_trash(host: Hypervisor, pool: str) -> bool:
-    """Return whether a pool has a trash. Add a warning if the plan has not announced that it has none."""
+    """Return whether a pool has a trash. The pool may have filled up since the plan was made."""
     reason = why_no_trash(host, pool)
-    if reason and host.trash_days and not host.why_no_trash(pool):
-        host.warnings.append(f"Volumes were deleted permanently: {reason}.")
+    warn_without_trash(host, reason)
     return not reason
 
 

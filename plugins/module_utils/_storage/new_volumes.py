@@ -25,9 +25,7 @@ def create_volume(host: Hypervisor, pool: str, xml: str, flags: int = 0, source:
     ConflictError if a volume with this name was created after the plan was made.
     """
     active, tree = host.require_active_pool(pool), parse_xml(xml)
-    # An overlay starts empty. A thin volume may be larger than its pool.
-    size = 0 if tree.find("backingStore") is not None else int(tree.findtext("capacity") or 0)
-    make_room(host, pool, size, *([source.info()[2]] if source is not None and host.is_local else []))
+    make_room(host, pool, int(tree.findtext("allocation") or 0))
     try:
         volume = active.createXML(xml, flags) if source is None else active.createXMLFrom(xml, source, flags)
     except libvirt.libvirtError as error:
@@ -90,12 +88,12 @@ def wipe_created(host: Hypervisor, volume: Any) -> None:
     volume.wipe(0)
 
 
-def grow_volume(volume: Any, capacity: int, running: Any = None) -> None:
-    """Increase the capacity of a volume: virStorageVolResize, or virDomainBlockResize for a disk of a running VM."""
+def grow_volume(volume: Any, capacity: int, running: Any = None, target: str = "") -> None:
+    """Increase the capacity of a volume: virStorageVolResize, or virDomainBlockResize for the disk `target` of a VM."""
     if capacity <= volume.info()[1]:
         return
     if running is not None:
-        running.blockResize(volume.path(), capacity, libvirt.VIR_DOMAIN_BLOCK_RESIZE_BYTES)
+        running.blockResize(target or volume.path(), capacity, libvirt.VIR_DOMAIN_BLOCK_RESIZE_BYTES)
     else:
         volume.resize(capacity, 0)
 

@@ -12,15 +12,25 @@ from contextlib import contextmanager
 from .._core.hypervisor import NO_STORAGE_POOL, SYSTEM_ERROR, Hypervisor, lookup_or_none
 from .._core.libs import etree, libvirt
 from .._core.wait import wait_for
-from .._core.xml import to_xml
+from .._core.xml import parse_xml, to_xml
 from .._libvirt.streams import download_bytes
+from .state import refresh
 
 _SECONDS = 10
+_ACTIVE_AND_PERSISTENT = 2 | 4  # virConnectListAllStoragePoolsFlags
 
 
 @contextmanager
 def temporary_pool(host: Hypervisor, name: str, folder: str, create_folder: bool = True) -> Iterator[str]:
-    """Create a transient pool for a directory. Yield its name. A pool of an interrupted run is replaced."""
+    """Create a transient pool for a directory. Yield its name. A pool of an interrupted run is replaced.
+
+    libvirt allows one pool for each directory, so a permanent one is used if it exists.
+    """
+    for existing in host.connection.listAllStoragePools(_ACTIVE_AND_PERSISTENT):
+        if os.path.normpath(parse_xml(existing.XMLDesc(0)).findtext("target/path") or "") == os.path.normpath(folder):
+            refresh(existing)
+            yield existing.name()
+            return
     leftover = host.pool(name)
     if leftover is not None:
         leftover.destroy()

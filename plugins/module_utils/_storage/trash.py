@@ -33,6 +33,7 @@ FORMAT = 1
 VM, TEMPLATE, VOLUME = "vm", "template", "volume"
 MIN_FREE_PERCENT = 15
 DAY = 24 * 3600
+_CACHE_SECONDS, _CACHE_ATTEMPTS = 1.2, 4
 _ID = re.compile(r"\d{8}-\d{6}-[0-9a-f]{8}")
 
 
@@ -78,11 +79,30 @@ class Part:
 
     def volumes(self) -> dict[str, int]:
         """Return the allocated bytes of the volumes that are in the trash, by name."""
-        sizes = {}
+        files = {}
         for name in _names_in(os.path.join(self.directory, VOLUMES)):
             with suppress(OSError):
-                sizes[name] = os.lstat(self.path_of(name)).st_blocks * 512
-        return sizes
+                files[name] = os.lstat(self.path_of(name))
+        _wait_for_old_names({os.path.join(self.pool_directory, name): file for name, file in files.items()})
+        return {name: file.st_blocks * 512 for name, file in files.items()}
+
+
+def _wait_for_old_names(files: Mapping[str, os.stat_result]) -> None:
+    """Wait until the former paths of renamed files no longer lead to them, so that these names are free.
+
+    A client of GlusterFS remembers the name of a file that another host has renamed, as long as it caches the file.
+    """
+
+    def is_stale(path: str) -> bool:
+        try:
+            return files[path].st_nlink == 1 and os.path.samestat(os.lstat(path), files[path])
+        except OSError:
+            return False
+
+    for _attempt in range(_CACHE_ATTEMPTS):
+        if not list(filter(is_stale, files)):
+            return
+        time.sleep(_CACHE_SECONDS)
 
 
 def directory_of(host: Hypervisor, pool: Any) -> str:
@@ -134,6 +154,7 @@ _RECORD_TYPES: dict[str, Any] = {
     **dict.fromkeys(("kind", "name", "reason", "vm", "host"), str),
     **dict.fromkeys(("deleted", "expires"), (int, float)),
     **dict.fromkeys(("labels", "backing"), dict),
+    "pools": list,
 }
 
 
@@ -190,6 +211,18 @@ def free_without_trash(host: Hypervisor, directory: str) -> int | None:
     return space_of(directory)[0] + sum(sizes) if sizes else None
 
 
+def is_writable(directory: str) -> bool:
+    """Return whether this process can move files between the directory of a pool and its trash."""
+    paths = filter(os.path.exists, [os.path.join(directory, TRASH)])
+    return all(os.access(path, os.R_OK | os.W_OK | os.X_OK) for path in (directory, *paths))
+
+
+def warn_without_trash(host: Hypervisor, reason: str) -> None:
+    """Add a warning for a result of `why_no_trash`, because playbooks do not print plans."""
+    if reason and host.trash_days and host.is_local:
+        host.warnings.append(f"A deletion of this task cannot be undone: {reason}.")
+
+
 def why_no_trash(host: Hypervisor, pool: str) -> str:
     """Return why files of a pool are deleted at once, or "" if they go to its trash."""
     found = host.pool(pool)
@@ -200,8 +233,8 @@ def why_no_trash(host: Hypervisor, pool: str) -> str:
         return "the trash requires that the module runs on the hypervisor"
     if not directory:
         return f"pool {pool} has no trash, because it is not a pool of files"
-    if not os.access(directory, os.W_OK | os.X_OK):
-        return f"the user of the module cannot write to {directory}, so there is no trash"
+    if not is_writable(directory):
+        return f"the module cannot write to the trash in {directory}"
     free, reserve = space_of(directory)
     if free < reserve and (free_without_trash(host, directory) or free) < reserve:
         return f"pool {pool} has less than {MIN_FREE_PERCENT} % free, so it keeps no trash"

@@ -46,20 +46,23 @@ def _errors(problem: str, advice: str) -> Iterator[None]:
         raise KvmError(f"{problem} ({error.strerror}); {advice}.") from error
 
 
-def write_record(host: Hypervisor, deletion: Deletion, pool: str, backing: Mapping[str, Sequence[str]]) -> Part:
+def write_record(
+    host: Hypervisor, deletion: Deletion, pool: str, backing: Mapping[str, Sequence[str]], pools: Sequence[str] = ()
+) -> Part:
     """Create the part of an entry in a pool, or extend that of an interrupted run.
 
     `backing` has the backing chain of each volume that is about to be moved. Their stamps show later whether the
-    volume still has the same content.
+    volume still has the same content. `pools` have the other parts.
     """
     directory = directory_of(host, host.require_active_pool(pool))
-    make_room(host, pool, 0)
+    make_room(host, pool)
     part, now = read_part(deletion.id, pool, directory), time.time()
     stamps = {name: {path: stamp(path) for path in paths} for name, paths in backing.items()}
     record = {
         "format": FORMAT,
         **{key: getattr(deletion, key) for key in ("kind", "name", "reason", "vm")},
         "labels": {**part.record.get("labels", {}), **deletion.labels},
+        "pools": sorted({pool, *pools, *part.record.get("pools", ())}),
         "host": host.connection.getHostname(),
         "deleted": now,
         "expires": now + host.trash_days * DAY,
@@ -101,9 +104,16 @@ def write_definition(part: Part, definition: Mapping[str, Any]) -> None:
 
 
 def move_in(part: Part, volume: str) -> None:
-    """Rename a volume into the trash. The gate has checked that it is unused."""
+    """Rename a volume into the trash, unless it was just moved as a volume of another pool with the same directory.
+
+    The gate has checked that it is unused.
+    """
+    path = os.path.join(part.pool_directory, volume)
     with _errors(f"Volume '{part.pool}/{volume}' was not moved to the trash", "correct this, or set 'trash_days: 0'"):
-        os.rename(os.path.join(part.pool_directory, volume), part.path_of(volume))
+        if not os.path.lexists(part.path_of(volume)):
+            os.rename(path, part.path_of(volume))
+        elif os.path.lexists(path):
+            raise OSError(0, "its entry has a volume with this name")
 
 
 def move_out(part: Part, volume: str) -> None:
@@ -129,41 +139,38 @@ def remove_part(part: Part) -> None:
         os.rmdir(os.path.join(part.pool_directory, TRASH))
 
 
-def make_room(host: Hypervisor, pool: str, *needs: int) -> None:
-    """Remove the oldest entries until a pool has its reserve, and the first of `needs` (bytes) that is possible."""
+def make_room(host: Hypervisor, pool: str, need: int = 0, dry_run: bool = False) -> None:
+    """Remove the oldest entries until a pool has its reserve, and `need` bytes if that is possible at all."""
     found = host.pool(pool) if host.is_local else None
     directory = "" if found is None else directory_of(host, found)
     if not (directory and os.path.isdir(directory)):
         return
     free, reserve = space_of(directory)
-    if free >= max(reserve, *needs):
+    if free >= max(reserve, need):
         return
-    possible = free_without_trash(host, directory) or free
-    need = next((need for need in needs if need <= possible), 0)
-    reason = "a new volume needs the room" if need > reserve else f"less than {MIN_FREE_PERCENT} % were free"
-    parts = parts_beside(host, directory)
-    for part in parts:
+    need = need if need <= (free_without_trash(host, directory) or free) else 0
+    reason = "a new volume needs the room" if need > reserve else f"less than {MIN_FREE_PERCENT} % are free"
+    for part in parts_beside(host, directory):
         if free >= max(need, reserve):
             break
         # Some file systems report the new free space with a delay.
         free += sum(part.volumes().values())
-        remove_part(part)
         what = f"{part.record['kind']} {part.record['name']}"
-        host.warnings.append(f"Removed {what} from the trash of pool '{part.pool}' early, because {reason}.")
-    if parts and found is not None:
-        # libvirt reports the free space as of the last refresh.
-        with suppress(libvirt.libvirtError):
-            try_refresh(found)
+        host.warnings.append(f"The trash of pool '{part.pool}' gives up {what} early, because {reason}.")
+        if not dry_run:
+            remove_part(part)
+            # libvirt reports the free space as of the last refresh.
+            with suppress(libvirt.libvirtError):
+                try_refresh(found)
 
 
-def tidy(host: Hypervisor) -> None:
+def tidy(host: Hypervisor, dry_run: bool = False) -> None:
     """Remove expired entries, and the oldest ones of pools that are almost full."""
     parts = read_parts(pool_directories(host))
-    for part in parts:
-        if _has_expired(part):
-            remove_part(part)
+    for part in () if dry_run else filter(_has_expired, parts):
+        remove_part(part)
     for pool in dict.fromkeys(part.pool for part in parts):
-        make_room(host, pool, 0)
+        make_room(host, pool, dry_run=dry_run)
 
 
 def _has_expired(part: Part) -> bool:

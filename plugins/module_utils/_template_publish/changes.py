@@ -21,6 +21,7 @@ from .._image.image_info import PreparedImage
 from .._storage.gate import trash_volumes
 from .._storage.state import pool_free, refresh
 from .._storage.trash import TEMPLATE, Deletion
+from .._storage.trash_changes import make_room
 from .._template.library import Template, descriptor_name, image_name
 from .disk_source import AnySource
 from .shared_import import import_template, write_descriptor
@@ -68,6 +69,7 @@ class ImportTemplate(Change):
         """Prepare the image, write it to the pool, verify it, and write the descriptor last."""
         with self.source.prepare(host, self.workdir, self._free(host), self.timeout) as image:
             self._check_space(host, image)
+            make_room(host, self.pool, image.size)
             # The descriptor does not contain the path of the image.
             import_template(host, self._template(image, ""), image, self.leftover)
 

@@ -74,7 +74,7 @@ class RestoredFiles:
     def _check_chain(self, volume_ref: str, stamps: Mapping[str, list[int] | None]) -> None:
         for path, expected in stamps.items():
             if not self.exists(path) and not self._take(path, expected):
-                self.problems.append(f"{path}, the backing image of {volume_ref}, no longer exists")
+                self.problems.append(f"{path}, the backing image of {volume_ref}, does not exist")
             elif expected not in (None, self._stamp(path)):
                 original = self._find(path, expected)
                 if original:

@@ -19,7 +19,7 @@ from .._domain_xml.devices.interface import mac_of
 from .._domain_xml.metadata import edit_metadata, read_metadata
 from .._storage.identity import path_of
 from .._storage.named_images import named_images
-from .._storage.trash import VM
+from .._storage.trash import VM, is_writable
 from .._vm import journal
 from .._vm.definition import Definition
 from .._vm.guest_payloads import empty_payloads
@@ -38,18 +38,23 @@ def plan_restore(host: Hypervisor, entries: Sequence[Entry], entry: Entry, force
     """
     if not all(part.is_known for part in entry.parts):
         raise ValidationError(
-            f"Entry {entry.id} has a damaged record, or one of a later version; update the collection, or move its "
-            f"files from {entry.parts[0].directory} back to the pool."
+            f"Entry {entry.id} has a damaged record, or one of a later version; update the collection, or "
+            f"{_by_hand(entry)}."
+        )
+    for part in (part for part in entry.parts if not is_writable(part.pool_directory)):
+        raise ValidationError(
+            f"{entry.label} cannot be restored, because {part.pool_directory} is read-only for this task; mount it for "
+            "writing, and run the task as root."
         )
     plan = Plan(entry.name)
     domain = _existing_domain(host, entry) if entry.kind == VM else None
     files = RestoredFiles(host, entries, entry)
     define = _plan_vm(host, entry, domain, files, plan) if entry.kind == VM else []
-    problems = list(dict.fromkeys(files.problems))
+    problems = list(dict.fromkeys([*(_missing_parts(entry) if files.problems else ()), *files.problems]))
     if problems and not force:
         raise ValidationError(
-            f"{entry.label} cannot be restored completely: {'; '.join(problems)}. Correct this, or set 'force: true' "
-            "to restore what is left."
+            f"{entry.label} cannot be restored completely: {'; '.join(problems)}. Correct this, or restore what is "
+            "left with 'force: true' (kvm_undelete_force for the playbook)."
         )
     plan.warnings += [f"{problem}." for problem in problems]
     volumes = files.volumes()
@@ -57,15 +62,27 @@ def plan_restore(host: Hypervisor, entries: Sequence[Entry], entry: Entry, force
     return plan
 
 
+def _by_hand(entry: Entry) -> str:
+    return f"move the files in {' and '.join(part.path_of('') for part in entry.parts)} back to their pools"
+
+
+def _missing_parts(entry: Entry) -> list[str]:
+    return [
+        f"its part in pool '{pool}' is missing (start the pool, or restore it on {entry.record['host']}; the part may "
+        "also have been removed)"
+        for pool in entry.missing_pools()
+    ]
+
+
 def is_name_taken(host: Hypervisor, entry: Entry) -> bool:
     """Return whether the VM or the volumes of an entry exist, other than after an interrupted run."""
+    taken = [os.path.lexists(os.path.join(part.pool_directory, name)) for part, name, _size in entry.volumes]
     if entry.kind != VM:
-        paths = [os.path.join(part.pool_directory, name) for part, name, _size in entry.volumes]
-        return bool(paths) and all(map(os.path.lexists, paths))
+        return bool(taken) and all(taken)
     domain = host.domain(entry.name)
     if domain is None or _is_being_deleted(domain, entry):
         return False
-    return bool(entry.volumes or domain.UUIDString() != entry.record["labels"].get("uuid"))
+    return bool(any(taken) or domain.UUIDString() != entry.record["labels"].get("uuid"))
 
 
 def _is_being_deleted(domain: Any, entry: Entry) -> bool:
@@ -94,8 +111,8 @@ def _plan_vm(host: Hypervisor, entry: Entry, domain: Any, files: RestoredFiles, 
     if definition is None and domain is not None:
         definition = Definition(config_of(domain), (), False, {})
     if definition is None:
-        files.problems.append("its definition is in a pool that is not active, or was removed from the trash")
-        return []
+        reason = "; ".join(_missing_parts(entry)) or "the trash no longer has its definition"
+        raise ValidationError(f"{entry.label} cannot be restored: {reason}. To get only its disks, {_by_hand(entry)}.")
     config = deepcopy(definition.config)
     edit_metadata(config, {"journal": journal.with_volumes(read_metadata(config), journal.DELETE, ())})
     trees = [config, *(snapshot.xml for snapshot in definition.snapshots)]
@@ -111,7 +128,7 @@ def _plan_vm(host: Hypervisor, entry: Entry, domain: Any, files: RestoredFiles, 
     plan.warnings += [
         f"{path} no longer exists; its drive is empty." for path in eject_missing_media(host, config, exists)
     ]
-    files.problems += [f"{path} no longer exists" for path in missing_files(host, config, exists)]
+    files.problems += [f"{path} does not exist" for path in missing_files(host, config, exists)]
     files.problems += _conflicts(host, entry.name, config, files)
     # The TPM state of a VM that was deleted without its disks, and variables that another VM shares, still exist.
     missing = {path: content for path, content in definition.files.items() if not os.path.lexists(path)}
@@ -138,7 +155,7 @@ def _conflicts(host: Hypervisor, vm: str, config: Any, files: RestoredFiles) -> 
     for path in kept:
         users = context.use_of(path, vm, [vm]).users
         if users:
-            yield f"its disk {path} is now used by {', '.join(users)}"
+            yield f"its disk {path} is also used by {', '.join(users)}"
     context.claim(vm, kept)
     for mac in map(mac_of, config.iterfind("devices/interface")):
         owner = context.mac_owner(mac)

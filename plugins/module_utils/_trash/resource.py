@@ -95,8 +95,8 @@ def _to_restore(host: Hypervisor, entries: Sequence[Entry], names: Sequence[str]
             )
         if found and name != found[-1].id and is_name_taken(host, found[-1]):
             host.warnings.append(
-                f"{found[-1].label} exists, and was not changed. To get the deleted one, delete the present one, which "
-                f"moves it to the trash, and restore {found[-1].id}."
+                f"{found[-1].label} exists, and was not changed. Only if you want the deleted one instead, delete the "
+                f"present one, which moves it to the trash, and restore {found[-1].id}."
             )
         elif found and selected.setdefault((found[-1].kind, found[-1].name), found[-1]).id != found[-1].id:
             raise ValidationError(f"{found[-1].label} is selected with two entries of the trash; keep one of them.")

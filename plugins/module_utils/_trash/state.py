@@ -15,7 +15,7 @@ from typing import Any
 from .._core.dataclass import dataclass
 from .._core.errors import KvmError, ValidationError
 from .._core.hypervisor import Hypervisor
-from .._storage.trash import DEFINITION, Part, pool_directories, read_json, read_parts
+from .._storage.trash import DEFINITION, TRASH, Part, pool_directories, read_json, read_parts
 from .._vm.definition import Definition
 
 UNKNOWN = "unknown"
@@ -49,6 +49,12 @@ class Entry:
     def label(self) -> str:
         """Return the beginning of a message about the entry."""
         return f"{'VM' if self.kind == 'vm' else self.kind.capitalize()} '{self.name}'"
+
+    def missing_pools(self) -> list[str]:
+        """Return the pools whose part was not found."""
+        return sorted(
+            {pool for part in self.parts for pool in part.record["pools"]} - {part.pool for part in self.parts}
+        )
 
     def facts(self) -> dict[str, Any]:
         """Return the entry for the result of the module."""
@@ -96,9 +102,13 @@ def _is_own_file(path: str) -> bool:
 
 
 def read_entries(host: Hypervisor) -> list[Entry]:
-    """Return the entries of all active pools, the oldest first."""
+    """Return the entries of all active pools, the oldest first. Raise KvmError if a trash cannot be read."""
+    directories = pool_directories(host)
+    for pool, trash in ((pool, os.path.join(directory, TRASH)) for pool, directory in directories.items()):
+        if os.path.exists(trash) and not os.access(trash, os.R_OK | os.X_OK):
+            raise KvmError(f"The trash of pool '{pool}' cannot be read; run the task as root (become: true).")
     parts: dict[str, list[Part]] = {}
-    for part in read_parts(pool_directories(host)):
+    for part in read_parts(directories):
         parts.setdefault(part.id, []).append(part)
     return [
         Entry(entry_id, found, [(part, name, size) for part in found for name, size in part.volumes().items()])

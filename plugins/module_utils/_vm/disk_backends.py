@@ -142,7 +142,7 @@ def _template_clone(request: DiskRequest, template: Template, linked: bool) -> P
             backing = Backing(template.path, template.format)
             return CreateVolume(request.pool, name, size, backing=backing, secret=request.secret), MIN_FREE_BYTES
         volumes = (request.pool, name, template.pool, template.image)
-        return CloneVolume(*volumes, size, secret=request.secret), template.size
+        return CloneVolume(*volumes, size, secret=request.secret, size=template.size), template.size
 
     return _new_volume(request, "qcow2", create)
 

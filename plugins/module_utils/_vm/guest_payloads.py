@@ -141,12 +141,13 @@ def _report_seed_change(
     """Require a restart if a rewritten seed has a new instance ID. Otherwise, warn that the guest may ignore it."""
     meta_data = context.file_in(path, "meta-data") or b""
     current = instance_id_of(meta_data.decode(errors="replace"))
-    if current in (None, config.instance_id or state.config.findtext("uuid")):
-        prepared.warnings.append(_FIRST_BOOT_ONLY)
-    else:
+    if current not in (None, config.instance_id or state.config.findtext("uuid")):
         prepared.rewritten_files.append(_rewritten_file(SEED_TITLE, path))
+    elif context.file_in(path, "user-data") != _EMPTY_USER_DATA.encode():
+        prepared.warnings.append(_FIRST_BOOT_ONLY)
 
 
+_EMPTY_USER_DATA = "#cloud-config\n# The VM was restored from the trash.\n{}\n"
 _FIRST_BOOT_ONLY = (
     "its cloud-init seed changes, but cloud-init applies users, keys, addresses, packages, files, and commands only at "
     "the first boot. If the guest has booted before, make the change inside the guest, or set another "
@@ -252,7 +253,8 @@ def empty_payloads(domain: Any, identity: Mapping[str, Any]) -> dict[str, Payloa
     """Return payloads without settings for a domain, by path. With its `seed_identity`, the guest sees no change."""
     vm, drive = domain.findtext("name"), seed_disk(domain)
     config = CloudInit(hostname=identity.get("hostname"), instance_id=identity.get("instance_id"))
-    seed = Payload(vm, SEED, SEED_TITLE, seed_volume(vm), seed_files(config, vm, domain.findtext("uuid")))
+    files = {**seed_files(config, vm, domain.findtext("uuid")), "user-data": _EMPTY_USER_DATA}
+    seed = Payload(vm, SEED, SEED_TITLE, seed_volume(vm), files)
     ignition = Payload(vm, IGNITION, TITLE, ignition_volume(vm), '{"ignition": {"version": "3.0.0"}}')
     payloads = {"" if drive is None else source_of(drive): seed, ignition_path(domain): ignition}
     return {path: payload for path, payload in payloads.items() if path}

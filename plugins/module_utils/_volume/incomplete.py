@@ -14,7 +14,7 @@ from typing import Any
 from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor
-from .._core.plan import Change
+from .._core.plan import Change, Room
 from .._storage.changes import marked_incomplete
 from .._storage.markers import INCOMPLETE, is_marker, marker_name
 from .._storage.state import volume_state
@@ -51,6 +51,10 @@ class WithIncompleteMarker(Change):
     @property
     def difference(self) -> tuple[str, Any, Any]:
         return self.change.difference
+
+    @property
+    def room(self) -> Room | None:
+        return self.change.room
 
     def apply(self, host: Hypervisor) -> None:
         with marked_incomplete(host, self.pool, self.name):

@@ -256,7 +256,9 @@ def _clone(spec: VolumeSpec, source: VolumeRef, context: VolumeContext) -> Chang
     _check_space(spec, _reserved_bytes(image_format, capacity) or origin.allocation, context)
     ref = spec.ref
     names = (ref.pool, ref.name, source.pool, source.name)
-    clone = CloneVolume(*names, capacity, image_format, secret=spec.secret, source_format=origin.format)
+    clone = CloneVolume(
+        *names, capacity, image_format, secret=spec.secret, source_format=origin.format, size=origin.allocation
+    )
     return WithIncompleteMarker(clone, ref.pool, ref.name)
 
 

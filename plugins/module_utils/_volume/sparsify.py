@@ -21,6 +21,7 @@ from .._storage.gate import delete_volumes, unused
 from .._storage.measuring import Measure, qemu_img
 from .._storage.new_volumes import convert_into, create_volume
 from .._storage.state import read_volume, refresh, volume_state
+from .._storage.trash_changes import make_room
 from .._storage.users import volume_in_use_by
 
 _PLACEHOLDER_BYTES = 512
@@ -80,6 +81,7 @@ class SparsifyVolume(Change):
             raise KvmError(
                 f"Volume '{self.pool}/{self.name}' was deleted by another process during this run; run the play again."
             )
+        make_room(host, self.pool, self.measure.needed)
         name = new_copy_name(self.name)
         placeholder = volume_xml(name, _PLACEHOLDER_BYTES, "raw", allocation=0, mode="0600")
         copy = create_volume(host, self.pool, placeholder).path()

@@ -176,7 +176,7 @@ def test_names_do_not_become_file_names(marked, suffix, name):
     assert (vm.files(), vm.read()) == (["a, b"], 1)
 
 
-@pytest.mark.parametrize("later", [False, True], ids=["alone", "with a later snapshot"])
+@pytest.mark.parametrize("later", [False, True], ids=["alone", "after another snapshot"])
 def test_snapshot_that_a_backup_script_has_overwritten_is_refused(marked, later):
     marked.define(disk(marked.image("root")), start=True)
     marked.write(1)
@@ -187,6 +187,7 @@ def test_snapshot_that_a_backup_script_has_overwritten_is_refused(marked, later)
     marked.sh("rm", f"{marked.directory}/b")
     if later:
         marked.snapshot("s2")
+        marked.snapshot("s2", "absent")
 
     refused = marked.run("kvm_snapshot", vm=marked.name, name="s1", state="reverted")
 
@@ -247,6 +248,23 @@ def test_empty_disk_with_an_internal_snapshot_grows(marked):
     marked.ensure(**BARE, pool=marked.pool, disks=[{"name": "root", "size": "4MiB"}])
     marked.snapshot("s1", external=False)
     marked.ensure_idempotent(disks=[{"name": "root", "size": "8MiB"}])
+    assert marked.domain.blockInfo("vda")[0] == 8 * 1024**2
+
+
+def test_internal_snapshot_of_another_medium_is_deleted_after_a_shutdown(marked):
+    marked.define(disk(marked.image("root")), "<disk device='cdrom'><target dev='hdc'/></disk>", start=True)
+    marked.snapshot("s1", external=False)
+    marked.virsh("change-media", "hdc", marked.image("iso", "raw"), "--live")
+    assert "shut down the VM first" in marked.run("kvm_snapshot", vm=marked.name, name="s1", state="absent")["msg"]
+    marked.domain.destroy()
+    marked.snapshot("s1", "absent")
+
+
+@pytest.mark.parametrize("spelling", ["volume", "link"])
+def test_any_spelling_grows_while_the_vm_runs(marked, spelling):
+    marked.image("root")
+    marked.define(disk(spelled(marked, "root", spelling)), start=True)
+    marked.ensure_idempotent(disks=[{"name": "vda", "size": "8MiB"}])
     assert marked.domain.blockInfo("vda")[0] == 8 * 1024**2
 
 

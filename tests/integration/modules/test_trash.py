@@ -6,9 +6,11 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 
 import pytest
 
+from tests.integration.support.cleaning import remove_all
 from tests.integration.support.disks import BARE, state_digests
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import TRASH
@@ -123,7 +125,7 @@ def test_transient_vm_and_kept_disks(marked):
     marked.delete(remove_disks=False)
     other.define(disk(path))
 
-    assert f"is now used by {other.name}" in marked.restore()["msg"]
+    assert f"is also used by {other.name}" in marked.restore()["msg"]
 
     other.delete()
     assert_success(marked.restore())
@@ -201,9 +203,15 @@ def test_trash_gives_way(marked):
         filled(marked, name, 100)
         volume(marked, name, state="absent")
 
-    created = assert_success(volume(marked, "new", capacity="230MiB", format="raw", preallocation="falloc"))
+    thin = assert_success(volume(marked, "thin", capacity="400MiB"))
+    assert (len(names(marked)), "only without its trash" in thin["warnings"][0]) == (3, True)
+    volume(marked, "thin", state="absent", trash_days=0)
+
+    options = {"pool": marked.pool, "name": "new", "capacity": "230MiB", "format": "raw", "preallocation": "falloc"}
+    for check in (True, False):
+        created = assert_success(marked.modules(marked.host, "kvm_volume", check=check, **options))
+        assert "gives up volume first early" in created["warnings"][0]
     assert names(marked) == ["second", "third"]
-    assert "Removed volume first from the trash" in created["warnings"][0]
 
     filled(marked, "grown", 50)
     marked.ensure(state="absent")
@@ -212,7 +220,9 @@ def test_trash_gives_way(marked):
     filled(marked, "grown", 180)
     marked.ensure(state="absent")
     filled(marked, "grown", 280)
-    (summary,) = plan(volume(marked, "new", state="absent"))
+    deleted = volume(marked, "new", state="absent")
+    (summary,) = plan(deleted)
+    assert "cannot be undone" in deleted["warnings"][0]
     assert summary.endswith(f"(cannot be undone: pool {marked.pool} has less than 15 % free, so it keeps no trash)")
     assert (names(marked), marked.files()) == ([], ["grown"])
 
@@ -244,6 +254,57 @@ def test_killed_restore_is_completed(marked, call):
     assert_success(marked.restore())
 
     assert (marked.read(), marked.domain.snapshotListNames(), marked.trash()) == (1, ["s1"], [])
+
+
+def test_variables_in_a_pool_come_back(marked):
+    variables = f"{marked.directory}/variables"
+    loader = "<loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE.fd</loader>"
+    marked.sh("cp", "/usr/share/OVMF/OVMF_VARS.fd", variables)
+    marked.define(disk(marked.image("root")), boot=f"{loader}<nvram>{variables}</nvram>")
+    digest = marked.digest(variables)
+    marked.delete()
+    assert marked.files() == []
+    assert_success(marked.restore())
+    assert marked.digest(variables) == digest
+
+
+def test_disk_of_an_inactive_pool_follows_later(marked):
+    with memory_pool(marked.lab, marked.host, f"{marked.pool}2"):
+        marked.ensure(**BARE, pool=marked.pool, disks=[*ROOT, {"name": "b", "size": "4MiB", "pool": f"{marked.pool}2"}])
+        marked.write(1, "vdb")
+        marked.delete()
+        marked.sh("virsh", "pool-destroy", f"{marked.pool}2")
+
+        assert f"its part in pool '{marked.pool}2' is missing (start the pool" in marked.restore()["msg"]
+        assert_success(marked.restore(force=True))
+        marked.sh("virsh", "pool-start", f"{marked.pool}2")
+        assert_success(marked.restore())
+
+        assert marked.read("vdb") == 1
+
+
+def test_other_hosts_see_the_names_on_shared_storage_as_free(marked, lab):
+    """A client of GlusterFS remembers the names of files that another one has renamed."""
+    shared = {"name": f"{marked.pool}-shared", "target": f"/srv/shared/{marked.pool}"}
+    first, second = (replace(marked, host=host, pool=shared["name"]) for host in ("h1", "h2"))
+    try:
+        for vm in (first, second):
+            assert_success(vm.modules(vm.host, "kvm_pool", **shared))
+        for name in ("restored", "created"):
+            assert_success(volume(second, name, capacity="1MiB"))
+        first.sh("virsh", "pool-refresh", first.pool)
+        for name in ("restored", "created"):
+            assert_success(volume(second, name, state="absent", other_hosts={}))
+
+        assert assert_success(first.restore("restored"))["changed"]
+        assert assert_success(volume(first, "created", capacity="2MiB"))["changed"]
+
+        assert second.sh("ls", shared["target"]).split() == ["created", "restored"]
+        assert names(second) == ["created"]
+    finally:
+        for vm in (first, second):
+            remove_all(lab.libvirt(vm.host), shared["name"])
+        first.sh("rm", "-rf", shared["target"])
 
 
 def test_definition_of_another_user_is_refused(marked):

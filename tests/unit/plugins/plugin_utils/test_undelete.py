@@ -12,7 +12,7 @@ from ansible_collections.kvmops.datacenter.plugins.plugin_utils._undelete import
 
 def entry(number, name, host="h1", **more):
     values = {"id": str(number), "kind": "vm", "name": name, "host": f"{host}.example", "uuid": f"uuid{number}"}
-    times = {"deleted": f"2026-01-0{number}", "expires": "2026-02-01", "reason": "deleted"}
+    times = {"deleted": f"2026-01-0{number}", "expires": "2026-02-01", "reason": "deleted", "size": 0}
     return {**values, **times, "volumes": ["shared/disk"], "pools": ["shared"], **more}
 
 
@@ -70,7 +70,7 @@ def test_vm_of_any_host_keeps_its_name():
     plan = plan_undelete(cluster, "web01")
     assert plan["restore"] == {"h1": [], "h2": []}
     assert "set kvm_select=2" in plan["lines"][0]
-    with pytest.raises(ValidationError, match="h2 has another VM with this name"):
+    with pytest.raises(ValidationError, match="web01: exists on h2"):
         plan_undelete(cluster, "2")
 
 
