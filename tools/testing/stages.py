@@ -19,6 +19,7 @@ from tools.testing.tally import Counts, of_junit, of_molecule
 LAB = "tests/lab/lab"
 # Each of the two pytest workers uses its own lab, see tests/integration/support/own_lab.py.
 LABS = ("kvmops", "kvmops1")
+SEQUENCES = "tests/sequences"
 VM_HOSTS = "tests/vm_hosts"
 # Seeds of the moments at which the fault tests kill runs. The other stages use seed 0.
 SOAK_SEEDS = range(1, 11)
@@ -94,6 +95,8 @@ def soak(runner: Runner) -> Counts:
     """Run the random tests with more cases than `make test-all`."""
     counts = tests("tests/unit", "-n", "2", "-m", "hypothesis", "--hypothesis-profile=soak")(runner)
     counts += tests("tests/property", "-n", "2", "--cases=2000")(runner)
+    counts += tests(f"{SEQUENCES}/test_one_host.py", "-n", "2", "--sequences=2000", "--no-shrink")(runner)
+    counts += tests(f"{SEQUENCES}/test_two_hosts.py", "--sequences=100")(runner)
     for seed in SOAK_SEEDS:
         counts += tests("tests/faults", f"--fault-seed={seed}")(runner)
     playbooks = [f"tests/integration/playbooks/test_{name}.py" for name in ("maintenance", "replacement")]
@@ -167,6 +170,7 @@ STAGES: dict[str, Callable[[Runner], Counts]] = {
     ),
     "faults": tests("tests/faults"),
     "property": tests("tests/property", "-n", "2"),
+    "sequences": tests(SEQUENCES, "-n", "2", "--dist", "loadfile"),
     "lab-reset": lab("reset"),
     "molecule": molecule,
     "onboarding": tests("tests/onboarding"),

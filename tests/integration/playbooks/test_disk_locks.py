@@ -62,7 +62,7 @@ def start_error(lab: Lab, host: str, vm: str) -> str:
 
 def is_open_elsewhere(lab: Lab, host: str, path: str) -> bool:
     """Return whether the modules find the lock on an image. They keep images that are locked."""
-    script = f"{IMAGE_LOCKS.read_text(encoding='utf-8')}\nprint(is_open_elsewhere({path!r}))"
+    script = f"{IMAGE_LOCKS.read_text(encoding='utf-8')}\nprint(is_open_elsewhere({path!r}, shared=True))"
     return lab.exec(host, "python3", "-", stdin=script).strip() == "True"
 
 

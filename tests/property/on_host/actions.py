@@ -16,7 +16,7 @@ from lxml import etree
 
 from tests.property.on_host.images import HOMES
 from tests.property.on_host.machines import TEMPLATE, domains
-from tests.property.on_host.oracle import World, canonical_path, same_files, stamp
+from tests.property.on_host.oracle import World, canonical_path, names_in, same_files, stamp
 
 _TEMPLATES = (".template.qcow2", ".template.json")
 
@@ -65,7 +65,7 @@ def choose(context: Context) -> Action | None:
 
 def _remove_volume(context: Context) -> Action | None:
     folders = sorted((pool, context.world.folders[pool]) for pool in context.world.active)
-    volumes = [(pool, f"{folder}/{name}") for pool, folder in folders for name in sorted(os.listdir(folder))]
+    volumes = [(pool, f"{folder}/{name}") for pool, folder in folders for name in names_in(folder)]
     # Broken links are not volumes, and images of templates are not deleted as volumes.
     volumes = [(pool, path) for pool, path in volumes if stamp(path) and not path.endswith(_TEMPLATES)]
     if not volumes:

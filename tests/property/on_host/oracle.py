@@ -75,13 +75,18 @@ def canonical_path(path: str, homes: Collection[Path]) -> str:
     return next((str(home / name) for home in homes if os.path.exists(folder) and home.samefile(folder)), path)
 
 
+def names_in(folder: str | Path) -> list[str]:
+    """Return the names of the files in a directory. What is in the trash counts as deleted."""
+    return sorted(set(os.listdir(folder)) - {".kvmops-trash"})
+
+
 def read_world(connection: Any, homes: Collection[Path]) -> World:
     """Read the state of all objects and files. All files are in the directories `homes`."""
     pools = connection.listAllStoragePools()
     folders = {pool.name(): etree.fromstring(pool.XMLDesc()).findtext("target/path") for pool in pools}
-    volumes = {canonical_path(f"{folder}/{name}", homes) for folder in folders.values() for name in os.listdir(folder)}
+    volumes = {canonical_path(f"{folder}/{name}", homes) for folder in folders.values() for name in names_in(folder)}
     return World(
-        files={str(file): stamp(str(file)) for home in homes for file in home.iterdir()},
+        files={f"{home}/{name}": stamp(f"{home}/{name}") for home in homes for name in names_in(home)},
         files_in_use={
             **{domain.name(): _stamps(_referenced_paths(domain, folders)) for domain in connection.listAllDomains()},
             **{path: _stamps(list(chain(path))[1:]) for path in volumes},

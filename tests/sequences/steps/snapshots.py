@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Create, revert to, and delete snapshots with the collection."""
 
+import re
+
 from tests.sequences.oracle import files_of, require
 from tests.sequences.steps import step
 from tests.sequences.steps.common import ANY
@@ -56,13 +58,20 @@ def revert(world):
     _limit_encrypted_overlays(vm)
     snapshot, detached = vm.snapshots[name], world.detached()
     may_refuse = snapshot.overwritten or world.is_lent(vm)
-    if not world.task(vm.host, "kvm_snapshot", {"vm": vm.name, "name": name, "state": "reverted"}, may_refuse):
+    result = world.task(vm.host, "kvm_snapshot", {"vm": vm.name, "name": name, "state": "reverted"}, may_refuse)
+    if not result:
         return
     for disk in vm.revert(name):
         if disk in detached:
             world.tolerated.update(disk.files)
         if disk not in world.disks:
             world.disks.append(disk)
+    # A disk that was only attached to the running VM is reverted, too. A warning names its new image.
+    for disk in (disk for disk in snapshot.content if disk not in vm.disks and disk in world.disks):
+        named = re.search(rf"(/\S+-{disk.target}\.snap\d+\.qcow2) is detached and kept, because", str(result))
+        if named:
+            disk.marks, disk.size = snapshot.content[disk]
+            disk.source = [named[1], "qcow2"]
     world.observe()
     if vm.power == "running" and snapshot.live is not None and world.view(vm)["power"] == "paused":
         vm.power = "paused"
@@ -74,6 +83,8 @@ def delete_snapshot(world):
     name, children = world.pick.one(vm.snapshots), world.pick.chance(0.2)
     options = {"vm": vm.name, "name": name, "state": "absent", "children": children}
     may_refuse = vm.power == "saved" or world.is_stateless(vm) or world.is_lent(vm)
+    # libvirt needs the same images in a running VM.
+    may_refuse |= vm.active and not vm.snapshots[name].external
     files = files_of(world.view(vm)) if world.is_lent(vm) else ()
     if world.task(vm.host, "kvm_snapshot", options, may_refuse, busy=vm):
         vm.delete_snapshot(name, children)
