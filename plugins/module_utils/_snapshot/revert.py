@@ -131,6 +131,8 @@ class RevertSnapshot(Change):
             if disk.get("name") in snapshot.disks:
                 disk.find("source").set("file", paths[disk.get("name")])
         redefine(domain, snapshot.xml, is_current=True)
+        # The overlay of a disk that is detached now is kept, so that attaching it does not change the snapshot.
+        update_journal(domain, removed=[overlay.volume for overlay in self.overlays])
 
     def _start(self, host: Hypervisor, domain: Any, snapshot: Snapshot) -> None:
         if not snapshot.is_external:

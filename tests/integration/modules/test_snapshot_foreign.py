@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.metadata import NAMESPACE
 
@@ -80,7 +82,7 @@ def test_disk_that_is_only_attached_to_the_running_vm_is_kept(marked):
     marked.snapshot("s1", "absent")
 
     assert marked.read_image(data) == 1
-    assert "only attached to the running VM" in warning
+    assert marked.read_image(re.search(r"(\S+) is detached and kept, because", warning)[1]) == 1
 
 
 def test_latest_content_of_a_detached_disk_is_kept(marked):
