@@ -15,7 +15,7 @@ NAMES = ("s1", "s2", "s3", "s4", "before upgrade, phase 1", "template")
 
 def _limit_encrypted_overlays(vm):
     """Each one takes seconds."""
-    if vm.encrypted and vm.encrypted_overlays >= 3:
+    if vm.encrypted and vm.encrypted_overlays >= 2:
         raise NotPossibleError
     vm.encrypted_overlays += vm.encrypted
 
