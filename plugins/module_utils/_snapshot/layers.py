@@ -33,7 +33,10 @@ def overlay_source(disk: Any, path: str) -> Any:
     source, encryption = source_element("file", path), encryption_of(disk)
     source.extend(map(deepcopy, disk.findall("source/seclabel")))
     if encryption is not None:
-        etree.SubElement(source, "encryption", format="luks").extend(map(deepcopy, encryption.findall("secret")))
+        # libvirt does not complete the engine in the configuration of a running VM, and then cannot start it.
+        etree.SubElement(source, "encryption", format="luks", engine="qemu").extend(
+            map(deepcopy, encryption.findall("secret"))
+        )
     return source
 
 

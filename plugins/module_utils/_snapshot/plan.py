@@ -26,7 +26,7 @@ from .changes import DeleteSnapshots, MarkOverwritten
 from .cleanup import Step
 from .create import CreateSnapshot
 from .freeze import freeze, is_frozen
-from .merge import CleanUpImages
+from .merge import CleanUpImages, pool_lock
 from .obstacles import possible_steps
 from .overlays import NewVolumes
 from .plan_revert import plan_revert
@@ -51,6 +51,30 @@ class Freeze(Change):
 
     def apply(self, host: Hypervisor) -> None:
         freeze(host, host.connection.lookupByName(self.vm), self.limit)
+
+
+@dataclass(frozen=True)
+class CreateAfterCleanUp(Change):
+    """Create a snapshot after images of an earlier run were merged, so that the disks have others than `planned`."""
+
+    spec: SnapshotSpec
+    now: datetime
+    planned: CreateSnapshot
+
+    @property
+    def summary(self) -> str:
+        return self.planned.summary
+
+    @property
+    def difference(self) -> tuple[str, Any, Any]:
+        return self.planned.difference
+
+    def apply(self, host: Hypervisor) -> None:
+        with pool_lock(host):
+            for key in ("image use", "identities", "volumes"):
+                host.invalidate(key)
+            creation = SnapshotPlanner(host, self.spec, self.now).creation()
+        creation.apply(host)
 
 
 class SnapshotPlanner:
@@ -89,7 +113,8 @@ class SnapshotPlanner:
             if is_new:
                 # Each snapshot has a copy of the journal, which must only list its own volumes.
                 self._plan_deletion((), plan)
-                plan.changes.append(self._creation())
+                creation = self.creation()
+                plan.changes.append(CreateAfterCleanUp(spec, self._now, creation) if plan.changes else creation)
                 if not deleted:
                     return plan
         elif spec.state == ABSENT:
@@ -172,7 +197,8 @@ class SnapshotPlanner:
         (clean_up,) = self._clean_up(images, plan, revert.start) or [CleanUpImages(revert.vm)]
         plan.changes += [revert, replace(clean_up, reason=revert.reason)]
 
-    def _creation(self) -> CreateSnapshot:
+    def creation(self) -> CreateSnapshot:
+        """Return the change that creates the snapshot on the current images of the VM."""
         spec, state = self._spec, self._vm.state
         tree = state.config if state.live is None else state.live
         self._check_creation(tree)

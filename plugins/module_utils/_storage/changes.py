@@ -186,13 +186,15 @@ class ResizeVolume(Change):
         """
         volume = require_volume(host, self.pool, self.name)
         domain = host.domain(self.running) if self.running else None
-        running = domain if domain is not None and domain.isActive() else None
+        # A pending disk of a running VM is not open.
+        target = _target_of(host, domain, volume) if domain is not None and domain.isActive() else ""
+        running = domain if target else None
         if running is None and detected_format(volume) != self.format:
             self._resize_with_qemu_img(host, str(volume.path()))
         elif self.capacity < self.before:
             shrink_volume(host, volume, self.capacity, self.assume_unused)
         else:
-            grow_volume(volume, self.capacity, running, "" if running is None else _target_of(host, running, volume))
+            grow_volume(volume, self.capacity, running, target)
 
     def _resize_with_qemu_img(self, host: Hypervisor, path: str) -> None:
         if not is_here(host, path):

@@ -93,7 +93,7 @@ def grow_volume(volume: Any, capacity: int, running: Any = None, target: str = "
     if capacity <= volume.info()[1]:
         return
     if running is not None:
-        running.blockResize(target or volume.path(), capacity, libvirt.VIR_DOMAIN_BLOCK_RESIZE_BYTES)
+        running.blockResize(target, capacity, libvirt.VIR_DOMAIN_BLOCK_RESIZE_BYTES)
     else:
         volume.resize(capacity, 0)
 

@@ -15,7 +15,7 @@ from .._core.plan import NEXT_BOOT, NOW, Change, Plan
 from .._core.xml import to_xml
 from .._domain_xml.desired_domain import DesiredDomain
 from .._domain_xml.devices.device import DeviceSpec
-from .._domain_xml.devices.disk import Disk
+from .._domain_xml.devices.disk import Disk, target_of
 from .._domain_xml.metadata import edit_metadata, metadata_changes
 from .._domain_xml.properties.vcpus_memory import memory_of, without_balloon
 from . import journal
@@ -168,7 +168,12 @@ def _prepare_disks(
     for disk in disks:
         if disk.name in attached:
             running = spec.name if state.active else None
-            prepared.changes += plan_resize(spec, disk, attached[disk.name], running, context)
+            growth = plan_resize(spec, disk, attached[disk.name], running, context)
+            if growth and _runs_transient(state, attached[disk.name]):
+                raise ValidationError(
+                    f"VM '{spec.name}': disk {disk.name} is transient, and cannot grow now; stop the VM first."
+                )
+            prepared.changes += growth
             resolved.append(replace(disk, extra={}))
             continue
         pool = default_pool(spec, state.config, context)
@@ -176,6 +181,11 @@ def _prepare_disks(
         prepared.add_volume(provisioned)
         resolved.append(provisioned.resolved)
     return resolved
+
+
+def _runs_transient(state: VmState, disk: Any) -> bool:
+    live = state.live.iterfind("devices/disk[transient]") if state.live is not None and state.active else ()
+    return target_of(disk) in map(target_of, live)
 
 
 def _journal(state: VmState, volumes: Sequence[str]) -> dict[str, Any]:

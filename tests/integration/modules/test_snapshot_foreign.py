@@ -143,8 +143,7 @@ def test_overlays_of_luks_disks_are_encrypted(marked, secret, image_format, runn
         marked.domain.destroy()
 
     marked.snapshot("s1")
-    if not running:
-        marked.domain.create()
+    power_cycle(marked)
     marked.write(ord("x"))
     assert "0" in marked.sh("sh", "-c", f"grep -c {'x' * 64} {marked.path()}; true").split()
     assert marked.domain.blockInfo("vda")[0] == 4 * 1024**2
@@ -268,6 +267,16 @@ def test_any_spelling_grows_while_the_vm_runs(marked, spelling):
     marked.define(disk(spelled(marked, "root", spelling)), start=True)
     marked.ensure_idempotent(disks=[{"name": "vda", "size": "8MiB"}])
     assert marked.domain.blockInfo("vda")[0] == 8 * 1024**2
+
+
+def test_snapshot_of_a_stopped_vm_follows_a_killed_one(marked):
+    marked.define(disk(marked.image("root")))
+    marked.modules.kill_after_call(marked.host, "kvm_snapshot", "virConnect.defineXML", vm=marked.name, name="s1")
+    marked.write(1)
+    marked.snapshot("s1")
+    marked.write(2)
+    marked.snapshot("s1", "reverted")
+    assert (len(marked.files()), marked.read()) == (2, 1)
 
 
 def test_merge_waits_while_another_vm_has_the_disk(marked):
