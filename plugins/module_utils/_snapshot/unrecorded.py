@@ -48,6 +48,11 @@ def record_images(host: Hypervisor, vm: VmWithSnapshots) -> None:
         host.connection.defineXML(to_xml(config))
 
 
+def has_inactive_images(vm: VmWithSnapshots) -> bool:
+    """Return whether QEMU cannot write to the images of a paused VM. libvirt does not record this state."""
+    return vm.state.power == "paused" and _monitor(vm.domain, "query-status")["status"] == "postmigrate"
+
+
 def _is_outdated(vm: VmWithSnapshots, configured: str, live: Any) -> bool:
     """Return whether a running disk has switched to an overlay or to the backing image of the configured image."""
     current = vm.image_of(live)

@@ -279,6 +279,16 @@ def test_snapshot_of_a_stopped_vm_follows_a_killed_one(marked):
     assert (len(marked.files()), marked.read()) == (2, 1)
 
 
+def test_merge_waits_until_a_vm_with_a_memory_snapshot_is_resumed(marked):
+    marked.define(disk(marked.image("root")), start=True)
+    marked.domain.suspend()
+    marked.snapshot("s1", memory=True)
+    assert "after it was resumed" in marked.snapshot("s1", "absent")
+    marked.domain.resume()
+    marked.snapshot("s1", "absent")
+    assert marked.files() == ["root"]
+
+
 def test_merge_waits_while_another_vm_has_the_disk(marked):
     path, other = marked.image("root"), marked.other("b")
     marked.define(disk(path))
