@@ -31,7 +31,7 @@ from .obstacles import possible_steps
 from .overlays import NewVolumes
 from .plan_revert import plan_revert
 from .spec import ABSENT, FROZEN, PRESENT, REVERTED, SnapshotSpec
-from .state import VmImages, VmWithSnapshots
+from .state import HostImages, VmImages, VmWithSnapshots
 
 
 @dataclass(frozen=True)
@@ -71,7 +71,7 @@ class CreateAfterCleanUp(Change):
 
     def apply(self, host: Hypervisor) -> None:
         with pool_lock(host):
-            for key in ("image use", "identities", "volumes"):
+            for key in ("image use", "identities", "volumes", "images"):
                 host.invalidate(key)
             creation = SnapshotPlanner(host, self.spec, self.now).creation()
         creation.apply(host)
@@ -86,7 +86,7 @@ class SnapshotPlanner:
             raise NotFoundError(f"VM '{spec.vm}' does not exist on {host.uri}; correct the name or the host.")
         self._host, self._spec, self._now = host, spec, now
         self._context = PlanContext(host)
-        self._vm = VmWithSnapshots(host, domain)
+        self._vm = VmWithSnapshots(host, domain, host.cached("images", lambda: HostImages(host)))
 
     def plan(self) -> Plan:
         """Return the plan. Raise ValidationError with the reason if the request is impossible."""

@@ -58,15 +58,28 @@ class VmImages:
         return sorted(map(self.volume_ref, images))
 
 
+class HostImages:
+    """The images of a host. The plans of all VMs share them, because nothing changes meanwhile."""
+
+    def __init__(self, host: Hypervisor) -> None:
+        self._host, self.image_of = host, Identities(host).of
+
+    @cached_property
+    def volumes(self) -> dict[str, VolumeState]:
+        """Return the volumes of the host. If some are links to the same file, the file itself is used."""
+        found = [(self.image_of(volume.path), volume) for volume in active_volumes(self._host)]
+        return dict(sorted(found, key=lambda pair: pair[0] == pair[1].path))
+
+
 class VmWithSnapshots:
     """A VM with its snapshots. All values are read once."""
 
-    def __init__(self, host: Hypervisor, domain: Any) -> None:
+    def __init__(self, host: Hypervisor, domain: Any, images: HostImages | None = None) -> None:
         self.domain = domain
         self.state: VmState = read_domain(status_of(domain))
         self.snapshots = read_snapshots(domain)
-        self.image_of = Identities(host).of
-        self._host = host
+        self._images = images or HostImages(host)
+        self.image_of = self._images.image_of
         self._external = [snapshot for snapshot in self.snapshots if snapshot.is_external]
         self._trees = [self.state.config, *([self.state.live] if self.state.live is not None else [])]
 
@@ -82,11 +95,10 @@ class VmWithSnapshots:
                 names.append(snapshot.name)
         return names
 
-    @cached_property
+    @property
     def volumes(self) -> dict[str, VolumeState]:
-        """Return the volumes of the host. If some are links to the same file, the file itself is used."""
-        found = [(self.image_of(volume.path), volume) for volume in active_volumes(self._host)]
-        return dict(sorted(found, key=lambda pair: pair[0] == pair[1].path))
+        """Return the volumes of the host."""
+        return self._images.volumes
 
     @cached_property
     def backing(self) -> dict[str, str]:
