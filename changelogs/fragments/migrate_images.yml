@@ -1,3 +1,4 @@
+---
 bugfixes:
   - >-
     kvm_migrate - migrate pending disks, the Ignition configuration, the previous root disk, custom UEFI variables, and

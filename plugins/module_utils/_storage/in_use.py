@@ -124,7 +124,7 @@ class ImageUse:
         image = self.identities.of(path)
         if image in self._open_here or not (image.startswith("/") and self._host.is_local):
             return False
-        return any(is_open_elsewhere(name, try_lock) for name in {path, image})
+        return any(is_open_elsewhere(name, try_lock) for name in dict.fromkeys((path, image)))
 
     def is_released(self, path: str, vm: str) -> bool:
         """Return whether a VM has given up an image: it is stopped, and its journal lists it for the deletion."""

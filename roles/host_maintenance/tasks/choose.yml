@@ -16,7 +16,7 @@
     destination: "{{ __host_maintenance_target }}"
     uri: "{{ host_maintenance_uri | default(omit) }}"
   module_defaults:
-    kvmops.datacenter.kvm_migrate: "{{ {'trash_days': host_maintenance_trash_days} | combine(host_maintenance_migration) }}"
+    kvmops.datacenter.kvm_migrate: "{{ {'trash_days': host_maintenance_trash_days | int} | combine(host_maintenance_migration) }}"
   check_mode: true
   loop: "{{ __host_maintenance_targets if __host_maintenance_names else [] }}"
   loop_control:

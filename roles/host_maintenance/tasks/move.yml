@@ -5,7 +5,7 @@
     destination: "{{ __host_maintenance_target }}"
     uri: "{{ host_maintenance_uri | default(omit) }}"
   module_defaults:
-    kvmops.datacenter.kvm_migrate: "{{ {'trash_days': host_maintenance_trash_days} | combine(host_maintenance_migration) }}"
+    kvmops.datacenter.kvm_migrate: "{{ {'trash_days': host_maintenance_trash_days | int} | combine(host_maintenance_migration) }}"
   loop: "{{ __host_maintenance_routes.values() | unique }}"
   loop_control:
     loop_var: __host_maintenance_target

@@ -60,20 +60,23 @@ def volume(name: str = "v", size: int = GIB, **answers: Any) -> FakeLibvirtObjec
 
 QCOW2 = "<volume><name>v</name><target><path>/p/v</path><format type='qcow2'/></target></volume>"
 RESIZED, BYTES = ("resize", GIB, 0), libvirt.VIR_DOMAIN_BLOCK_RESIZE_BYTES
-ONLINE = ("blockResize", "/p/v", GIB, BYTES)
+ONLINE = ("blockResize", "vdb", GIB, BYTES)
+WITH_DISK = "<domain><devices><disk><source file='/p//v'/><target dev='vdb'/></disk></devices></domain>"
 
 
 @pytest.mark.parametrize(
     ("running", "domain", "size", "volume_calls", "domain_calls"),
     [
         (None, FakeLibvirtObject(isActive=1), 1, [RESIZED], []),
-        ("web01", FakeLibvirtObject(isActive=1), 1, [], [ONLINE]),
+        ("web01", FakeLibvirtObject(isActive=1, XMLDesc=WITH_DISK), 1, [], [ONLINE]),
+        # The disk is pending.
+        ("web01", FakeLibvirtObject(isActive=1, XMLDesc="<domain/>"), 1, [RESIZED], []),
         # The VM was stopped or deleted after the plan was made.
         ("web01", FakeLibvirtObject(isActive=0), 1, [RESIZED], []),
         ("web01", failure(libvirt.VIR_ERR_NO_DOMAIN), 1, [RESIZED], []),
         # Another process has already increased the capacity.
         (None, FakeLibvirtObject(isActive=1), 2 * GIB, [], []),
-        ("web01", FakeLibvirtObject(isActive=1), 2 * GIB, [], []),
+        ("web01", FakeLibvirtObject(isActive=1, XMLDesc=WITH_DISK), 2 * GIB, [], []),
     ],
 )
 def test_resize_volume(

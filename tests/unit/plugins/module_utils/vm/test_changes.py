@@ -52,9 +52,9 @@ CALLS: list[tuple[Change, dict[str, Any], list[tuple[Any, ...]]]] = [
     (SetAutostart("web01", True), {}, [("setAutostart", 1)]),
     (SetAutostart("web01", False), {}, [("setAutostart", 0)]),
     (AttachLive("web01", "disk d", "<disk/>", ""), {}, [("attachDeviceFlags", "<disk/>", LIVE)]),
-    (Start("web01"), {"isActive": 0}, [("create",)]),
+    (Start("web01"), {"isActive": 0, "hasManagedSaveImage": 0}, [("create",)]),
     # Another process has started the VM since planning.
-    (Start("web01"), {"isActive": 1, "create": failure(RUNNING)}, [("create",)]),
+    (Start("web01"), {"isActive": 1, "hasManagedSaveImage": 0, "create": failure(RUNNING)}, [("create",)]),
     (StartPaused("web01"), {"isActive": 0}, [("createWithFlags", libvirt.VIR_DOMAIN_START_PAUSED)]),
     (
         StartPaused("web01"),
