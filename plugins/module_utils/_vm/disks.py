@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import count
 from typing import Any
 
 from .._core.errors import ValidationError
@@ -51,7 +52,11 @@ def provision_clone(
     spec: VmSpec, disk: DeviceSpec, template: Template, pool: str, context: PlanContext
 ) -> ProvisionedDisk:
     """Return a new clone of a template for an existing VM. The name of its volume contains the template."""
-    name = f"{ROOT}-{template.name}-{template.version}"
+    stem = f"{ROOT}-{template.name}-{template.version}"
+    # An earlier root disk of this template is kept as long as something else uses it.
+    names = (stem if number == 1 else f"{stem}-{number}" for number in count(1))
+    volumes = ((name, f"{spec.name}-{name}.qcow2") for name in names)
+    name = next(name for name, volume in volumes if not _is_taken(pool, volume, context))
     return _provision(spec, replace(disk, name=name), template, pool, context)
 
 
@@ -96,11 +101,15 @@ def _with_path(vm: str, drive: DeviceSpec, current: Any, context: PlanContext) -
 
 def check_free_name(vm: str, pool: str, name: str, context: PlanContext) -> None:
     """Raise ValidationError if a volume with this name already exists and is not deleted before."""
-    if f"{pool}/{name}" not in context.pending_deletions and context.volume_exists(pool, name):
+    if _is_taken(pool, name, context):
         raise ValidationError(
             f"VM '{vm}': volume '{name}' already exists in pool '{pool}' but is not attached to this VM; attach it "
             "with 'volume' and 'pool', or delete it with kvm_volume."
         )
+
+
+def _is_taken(pool: str, name: str, context: PlanContext) -> bool:
+    return f"{pool}/{name}" not in context.pending_deletions and context.volume_exists(pool, name)
 
 
 def _check_space(vm: str, pool: str, need: int, context: PlanContext) -> None:
