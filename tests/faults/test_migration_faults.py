@@ -44,6 +44,7 @@ VM_XML = """
 </domain>"""
 # The copy of the disk takes 4 s.
 DISK_MIB, LIMIT, SECONDS = 16, "4MiB", 6.0
+RESUME = "It stays on this host, and is paused. Resume it, and run the task again."
 
 
 def control(lab: Lab, *arguments: str) -> None:
@@ -174,6 +175,24 @@ def test_fault_during_migration(lab: Lab, run_module: Modules, folder: str, faul
         time.sleep(delay)
         inject(lab, HOSTS[index])
     check_location(lab, f"after {delay:.1f} s: {results}")
+    result = run_module(HOSTS[0], "kvm_migrate", **options)
+    # This depends on the moment of the fault.
+    if RESUME in result.get("msg", ""):
+        lab.libvirt(HOSTS[0]).lookupByName(NAME).resume()
+        result = run_module(HOSTS[0], "kvm_migrate", **options)
+    assert_success(result)
+    check_completed(lab, run_module, options, folder, data)
+
+
+def test_paused_vm_whose_memory_was_already_sent(lab: Lab, run_module: Modules, folder: str) -> None:
+    """A dump leaves QEMU in the same state as a failure at the very end of a migration."""
+    domain = start(lab, folder, 32, libvirt.VIR_DOMAIN_START_PAUSED)
+    data = digest(lab, HOSTS[0], folder)
+    domain.coreDump(f"{folder}/dump")
+    lab.exec(HOSTS[0], "rm", f"{folder}/dump")
+    options: dict[str, Any] = {"name": NAME, "destination": HOSTS[1], "encryption": "none"}
+    assert RESUME in run_module(HOSTS[0], "kvm_migrate", **options)["msg"]
+    domain.resume()
     assert_success(run_module(HOSTS[0], "kvm_migrate", **options))
     check_completed(lab, run_module, options, folder, data)
 

@@ -29,6 +29,7 @@ from .._storage.gate import ImageInUse, delete_volumes
 from .._vm import journal
 from .._vm.changes import SetMetadata
 from .._vm.migrated import record_migrated
+from .._vm.monitor import has_inactive_images
 from .._vm.power import power_off
 from .._vm.state import config_of, require_domain
 from .copies import DiskPlan, is_incremental
@@ -136,7 +137,9 @@ class Migrate(Change):
         except ImageInUse as in_use:
             raise KvmError(f"{message}; {in_use} Run the task again.") from in_use
         clear_record(host, vm)
-        raise KvmError(f"{message}. It stays on this host, and {'is' if here.is_active else 'is not'} running.")
+        state = "paused" if here.state.power == "paused" else "running" if here.is_active else "not running"
+        cure = " Resume it, and run the task again." if has_inactive_images(here.domain) else ""
+        raise KvmError(f"{message}. It stays on this host, and is {state}.{cure}")
 
 
 def _record_previous_format(host: Hypervisor, vm: str, disks: DiskPlan) -> None:

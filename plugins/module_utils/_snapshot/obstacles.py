@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from .._storage.in_use import ImageUse
+from .._vm.monitor import has_inactive_images
 from .cleanup import Step, cleanup_steps
 from .layers import encryption_of
 from .state import VmImages, VmWithSnapshots
-from .unrecorded import has_inactive_images
 
 
 def possible_steps(vm: VmWithSnapshots, images: VmImages, use: ImageUse, is_open: bool) -> tuple[list[Step], list[str]]:
@@ -56,7 +56,7 @@ def _unmergeable(vm: VmWithSnapshots, images: VmImages, is_open: bool) -> Iterat
         if disk.find("transient") is not None:
             reason = "the VM is stateless; run kvm_snapshot again while it is stopped"
             yield from ((image, reason) for image in vm.chain_of(disk))
-    if live and has_inactive_images(vm):
+    if live and has_inactive_images(vm.domain):
         reason = "the VM has been paused since its memory was saved; run kvm_snapshot again after it was resumed"
         yield from ((image, reason) for disk in live for image in vm.chain_of(disk))
     # Only QEMU gets the secrets of images from libvirt.

@@ -15,11 +15,11 @@ from typing import Any
 
 from .._core.errors import KvmError
 from .._core.hypervisor import Hypervisor
-from .._core.libs import libvirt_qemu
 from .._core.wait import wait_for
 from .._core.xml import to_xml
 from .._domain_xml.devices.disk import target_of, written_disks
 from .._storage.gate import committing
+from .._vm.monitor import monitor
 from .._vm.state import config_of
 from .layers import copy_image
 from .state import VmWithSnapshots
@@ -48,11 +48,6 @@ def record_images(host: Hypervisor, vm: VmWithSnapshots) -> None:
         host.connection.defineXML(to_xml(config))
 
 
-def has_inactive_images(vm: VmWithSnapshots) -> bool:
-    """Return whether QEMU cannot write to the images of a paused VM. libvirt does not record this state."""
-    return vm.state.power == "paused" and _monitor(vm.domain, "query-status")["status"] == "postmigrate"
-
-
 def _is_outdated(vm: VmWithSnapshots, configured: str, live: Any) -> bool:
     """Return whether a running disk has switched to an overlay or to the backing image of the configured image."""
     current = vm.image_of(live)
@@ -69,10 +64,10 @@ def _close(host: Hypervisor, vm: VmWithSnapshots, unknown: Collection[str], reco
     domain = vm.domain
     nodes: dict[str, list[str]] = {}
     # The node that interprets the format of an image is its first one.
-    for node in sorted(_monitor(domain, "query-named-block-nodes", flat=True), key=lambda node: node["drv"] == "file"):
+    for node in sorted(monitor(domain, "query-named-block-nodes", flat=True), key=lambda node: node["drv"] == "file"):
         nodes.setdefault(vm.image_of(_path_of(node["file"])), []).append(node["node-name"])
     for image in nodes.keys() & unknown:
-        tops = [(device.get("inserted") or {}).get("node-name") for device in _monitor(domain, "query-block")]
+        tops = [(device.get("inserted") or {}).get("node-name") for device in monitor(domain, "query-block")]
         if nodes[image][0] in tops:
             base = vm.backing.get(image, "")
             if base not in recorded:
@@ -82,18 +77,18 @@ def _close(host: Hypervisor, vm: VmWithSnapshots, unknown: Collection[str], reco
             with committing(host, domain.name(), image, base, is_disk=True):
                 _commit(domain, nodes[image][0], nodes[base][0])
         for name in nodes[image]:
-            _monitor(domain, "blockdev-del", **{"node-name": name})
+            monitor(domain, "blockdev-del", **{"node-name": name})
 
 
 def _commit(domain: Any, top: str, base: str) -> None:
     """Write the content of a QEMU node to its backing node, and use that one instead."""
-    _monitor(domain, "block-commit", **{"job-id": _JOB, "device": top, "base-node": base})
+    monitor(domain, "block-commit", **{"job-id": _JOB, "device": top, "base-node": base})
 
     def status() -> str:
-        return next((job["status"] for job in _monitor(domain, "query-jobs") if job["id"] == _JOB), "ended")
+        return next((job["status"] for job in monitor(domain, "query-jobs") if job["id"] == _JOB), "ended")
 
     wait_for(lambda: status() in ("ready", "ended"), _MERGE_SECONDS, f"VM '{domain.name()}': no image was merged")
-    _monitor(domain, "job-complete", id=_JOB)
+    monitor(domain, "job-complete", id=_JOB)
     wait_for(lambda: status() == "ended", _MERGE_SECONDS, f"VM '{domain.name()}' did not switch to the merged image")
 
 
@@ -103,12 +98,3 @@ def _path_of(file: str) -> str:
         return file
     description = json.loads(file[len("json:") :])
     return str(description.get("file", description).get("filename", ""))
-
-
-def _monitor(domain: Any, command: str, **arguments: Any) -> Any:
-    """Run a command of the QEMU monitor, and return its result."""
-    request = json.dumps({"execute": command, "arguments": arguments})
-    answer = json.loads(libvirt_qemu.qemuMonitorCommand(domain, request, 0))
-    if "error" in answer:
-        raise KvmError(f"VM '{domain.name()}': QEMU rejected {command} ({answer['error']['desc']}).")
-    return answer["return"]
