@@ -60,8 +60,10 @@ class Lab:
         )
 
     def libvirt(self, host: str) -> Any:
-        """Return the libvirt connection to a host. The session uses one connection per host."""
-        if host not in self._connections:
+        """Return the libvirt connection to a host. The session uses one connection per host, until a fault ends it."""
+        try:
+            self._connections[host].getHostname()
+        except (KeyError, libvirt.libvirtError):
             self._connections[host] = libvirt.open(f"qemu+ssh://root@{host}/system?command={SSH}")
         return self._connections[host]
 
