@@ -85,6 +85,7 @@ in_maintenance:
 images_in_use:
   description:
     - Images on shared storage that VMs or volumes of this host need. The names are the same on all hosts.
+    - Volumes in the directory of an image do not count, because each host that has the image sees them.
   returned: if O(images_in_use=true)
   type: list
   elements: str

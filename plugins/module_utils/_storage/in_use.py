@@ -149,8 +149,16 @@ class ImageUse:
         """
         if not self._host.is_local or any(doubts for vm, doubts in self._doubts.items() if vm not in self._elsewhere):
             return None
-        images = (image for image, users in self._users.items() if users.keys() - self._elsewhere)
+        images = (image for image in self._users if self._is_needed_here(image))
         return sorted(set(filter(None, map(self.identities.shared, images))))
+
+    def _is_needed_here(self, image: str) -> bool:
+        """Return whether an image has users other than volumes in its own directory.
+
+        The host that deletes the image sees those too, and may delete them with it.
+        """
+        volumes = map(self._directory_entry, self._users[image].keys() - self._elsewhere)
+        return any(not volume or os.path.dirname(volume) != os.path.dirname(image) for volume in volumes)
 
     def add_vm(self, vm: str, images: NamedImages, running: bool = False) -> None:
         """Add a VM as a user of all images in its XML and of the backing chains of its disks."""

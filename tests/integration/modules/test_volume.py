@@ -226,6 +226,25 @@ def test_interrupted_copy_is_repeated(run_module: RunModule, run_volume: RunModu
     assert "incomplete" not in run_shell(run_module, "h1", f"ls {PATH}")
 
 
+def test_only_volumes_that_other_hosts_cannot_see_keep_a_shared_image(run_module: RunModule) -> None:
+    def is_reported() -> bool:
+        images = run_module("h1", "kvm_vm_info", names=[], images_in_use=True)["images_in_use"]
+        return any(image.endswith("/below") for image in images)
+
+    overlay = f"qemu-img create -f qcow2 -b {SHARED}/below -F raw"
+    try:
+        run_module("h1", "kvm_pool", name=POOL + "-shared", target=SHARED)
+        run_shell(run_module, "h1", f"truncate -s 1M {SHARED}/below && {overlay} {SHARED}/above")
+        assert not is_reported()
+        run_shell(run_module, "h1", f"mkdir {SHARED}-other && {overlay} {SHARED}-other/above")
+        run_module("h1", "kvm_pool", name=POOL + "-other", target=f"{SHARED}-other")
+        assert is_reported()
+    finally:
+        for pool in (f"{POOL}-shared", f"{POOL}-other"):
+            run_module("h1", "ansible.builtin.shell", cmd=f"virsh pool-destroy {pool}; virsh pool-undefine {pool}")
+        run_shell(run_module, "h1", f"rm -rf {SHARED} {SHARED}-other")
+
+
 def test_shared_pool(run_module: RunModule) -> None:
     options: dict[str, Any] = {"name": "common", "pool": POOL + "-shared", "capacity": "1MiB"}
     pool = {"name": POOL + "-shared", "target": SHARED}
