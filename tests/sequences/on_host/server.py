@@ -9,6 +9,7 @@ import os
 import shutil
 import subprocess
 import sys
+import time
 import traceback
 import uuid
 from pathlib import Path
@@ -87,6 +88,7 @@ class Host:
 
     def __init__(self, pools):
         self.pools = pools
+        self._seen = set()
         self.connection = libvirt.open("qemu:///system")
         secret = self.connection.secretDefineXML(f"<secret><uuid>{SECRET_UUID}</uuid></secret>")
         secret.setValue(images.PASSPHRASE.encode())
@@ -108,6 +110,10 @@ class Host:
         for folder in ("/srv/media", _RECORDS, *(POOLS[pool] for pool in self.pools)):
             for entry in os.scandir(folder):
                 (shutil.rmtree if entry.is_dir() else os.unlink)(entry.path)
+        # GlusterFS shows the files that the other host has deleted for another moment.
+        while self._seen:
+            self._seen = set(filter(os.path.lexists, self._seen))
+            time.sleep(0.1 * bool(self._seen))
         self.refresh()
 
     def refresh(self):
@@ -115,7 +121,9 @@ class Host:
             pool.refresh()
 
     def observe(self, detached):
-        return observe(self.connection, self.pools, detached)
+        seen = observe(self.connection, self.pools, detached)
+        self._seen.update(seen["files"])
+        return seen
 
     def module(self, name, options, killed_after=0):
         """Run a module. It is killed after a number of calls that change something."""
