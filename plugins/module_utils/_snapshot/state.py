@@ -175,7 +175,9 @@ class VmWithSnapshots:
         origins = {(target, origin(image)) for target, image in self.images_of(snapshot).items()}
         for target, head in self.heads() if snapshot.is_external else ():
             if (target, origin(head)) in origins:
-                yield from takewhile(lambda image: image not in self.frozen, chain(head, self.backing))
+                # What is below the origin, such as a golden image, was never a part of a snapshot.
+                above = takewhile(lambda image: image not in self.frozen, chain(head, self.backing))
+                yield from set(above) - set(list(chain(origin(head), self.backing))[1:])
 
     def _stale(self, names: Collection[str]) -> Iterator[str]:
         """Yield the overlays of snapshots that are of no use, because an image below them was written to."""
