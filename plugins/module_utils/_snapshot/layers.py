@@ -9,12 +9,13 @@ Source: https://libvirt.org/kbase/backing_chains.html.
 
 from __future__ import annotations
 
+from collections.abc import Callable, Mapping
 from copy import deepcopy
 from typing import Any
 
 from .._core.libs import etree
 from .._core.xml import Path, remove_all, remove_element
-from .._domain_xml.devices.disk import source_element
+from .._domain_xml.devices.disk import source_element, written_disks
 
 
 def layers_of(disk: Any) -> list[Any]:
@@ -62,6 +63,14 @@ def remove_layer(layer: Any, base: str, base_format: str) -> None:
     for tag in ("source", "encryption", "backingStore"):
         remove_all(layer, tag)
     _move_image(lower, layer)
+
+
+def remove_top_images(tree: Any, bases: Mapping[str, tuple[str, str]], image_of: Callable[[Any], str]) -> None:
+    """Replace images of disks by their backing images. `bases` has the path and the format of those, by image."""
+    known = {image_of(path): base for path, base in bases.items()}
+    for disk in written_disks(tree):
+        while image_of(disk) in known:
+            remove_layer(disk, *known[image_of(disk)])
 
 
 def copy_image(disk: Any, original: Any) -> None:

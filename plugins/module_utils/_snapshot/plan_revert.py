@@ -24,6 +24,7 @@ from .._vm.missing_files import eject_missing_media, file_exists, missing_files
 from .._vm.plan_context import PlanContext
 from .._vm.snapshots import STATE_SUFFIX, Snapshot
 from .._vm.state_files import has_state_files
+from .layers import remove_top_images
 from .overlays import NewVolumes, Overlay
 from .revert import RevertSnapshot
 from .state import VmImages, VmWithSnapshots
@@ -33,6 +34,9 @@ def plan_revert(host: Hypervisor, vm: VmWithSnapshots, name: str, plan: Plan) ->
     """Return the change that reverts a VM, and the images after it. Raise ValidationError if that is impossible."""
     snapshot = _require_snapshot(vm, name)
     _check_files(host, vm, snapshot, plan)
+    abandoned = dict(_abandoned_images(vm, snapshot))
+    for tree in _definitions(snapshot):
+        remove_top_images(tree, abandoned, vm.image_of)
     images, new = vm.images(reverted=snapshot), NewVolumes(host, vm)
     stacks = dict(_continued_disks(vm, snapshot)) if snapshot.is_external else {}
     frozen = [disk for disk in _other_disks(vm, snapshot) if stacks.get(vm.image_of(disk)) == ()]
@@ -48,7 +52,7 @@ def plan_revert(host: Hypervisor, vm: VmWithSnapshots, name: str, plan: Plan) ->
     if volumes and has_state_files(vm.state.config) and not why_no_trash(host, volumes[0].pool):
         state = f"{volumes[0].pool}/{new.name(volumes[0].pool, '', STATE_SUFFIX)}"
     listed, files = tuple(images.unneeded()), tuple(images.volume_refs(images.files))
-    return RevertSnapshot(vm.state.name, name, overlays, listed, start, stacks, files, state), images
+    return RevertSnapshot(vm.state.name, name, overlays, listed, start, stacks, files, state, abandoned), images
 
 
 def _require_snapshot(vm: VmWithSnapshots, name: str) -> Snapshot:
@@ -95,6 +99,22 @@ def _other_disks(vm: VmWithSnapshots, snapshot: Snapshot) -> list[Any]:
     disks = {vm.image_of(disk): disk for tree in _definitions(snapshot) for disk in written_disks(tree)}
     included = {"", *vm.images_of(snapshot).values()}
     return [disk for image, disk in disks.items() if image not in included]
+
+
+def _abandoned_images(vm: VmWithSnapshots, snapshot: Snapshot) -> Iterator[tuple[str, tuple[str, str]]]:
+    """Yield the images of pending and excluded disks that an earlier revert has left, with their backing images.
+
+    Such a disk continues with its latest image, which is in another branch. The branches of one disk meet in an image
+    of a snapshot or of the journal, and not only in a golden image.
+    """
+    current = {image for _target, head in vm.heads() for image in chain(head, vm.backing)}
+    for disk in _other_disks(vm, snapshot):
+        images = list(chain(vm.image_of(disk), vm.backing))
+        if current & (vm.frozen | vm.listed) & set(images):
+            for image in takewhile(lambda image: image not in current, images):
+                backing = vm.volumes[image].backing
+                if backing:
+                    yield vm.volumes[image].path, (backing.path, backing.format)
 
 
 def _continued_disks(vm: VmWithSnapshots, snapshot: Snapshot) -> Iterator[tuple[str, tuple[str, ...]]]:

@@ -33,7 +33,7 @@ from .._vm.snapshots import Snapshot, redefine
 from .._vm.state import config_of, require_domain
 from .._vm.state_files import read_state_files, write_state_files
 from .changes import update_journal
-from .layers import add_overlay, copy_image
+from .layers import add_overlay, copy_image, remove_top_images
 from .merge import CleanUpImages, pool_lock
 from .overlays import Overlay
 from .state_archive import read_state, write_state
@@ -47,7 +47,8 @@ class RevertSnapshot(Change):
 
     `start` is set if the VM runs now, or has run when an interrupted run has begun to revert it. `stacks` has the
     overlays that the images in the definition of the snapshot get, by path, from the bottom to the top. `state` is the
-    volume with which the current firmware variables and TPM state go to the trash.
+    volume with which the current firmware variables and TPM state go to the trash. `abandoned` has the images in that
+    definition that their backing images replace.
     """
 
     vm: str
@@ -58,6 +59,7 @@ class RevertSnapshot(Change):
     stacks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     files: tuple[str, ...] = ()
     state: str = ""
+    abandoned: Mapping[str, tuple[str, str]] = field(default_factory=dict)
 
     @property
     def summary(self) -> str:
@@ -154,6 +156,7 @@ class RevertSnapshot(Change):
         """Return a domain XML of the snapshot with the new images, and without media that no longer exist."""
         domain, image_of = deepcopy(original), Identities(host).of
         domain.tag = "domain"
+        remove_top_images(domain, self.abandoned, image_of)
         stacks = {image_of(path): stack for path, stack in self.stacks.items()}
         for disk in written_disks(domain):
             for path in stacks.get(image_of(disk), ()):

@@ -121,6 +121,57 @@ def test_disk_that_is_not_in_a_snapshot_never_writes_into_a_later_one(marked, ho
     assert (marked.files(), marked.read("vdb")) == (["data", "root"], 1)
 
 
+@pytest.mark.parametrize("is_used", [True, False])
+def test_excluded_disk_does_not_return_to_an_image_that_was_kept_for_another_vm(marked, is_used):
+    marked.define(disk(marked.image("root")))
+    attach(marked, marked.image("data"), "vdb", "--config")
+    marked.snapshot("s1")
+    marked.virsh("snapshot-create-as", "s2", "--disk-only", "--diskspec", "vdb,snapshot=no")
+    (overlay,) = (name for name in marked.files() if "vdb" in name)
+    other = marked.other("b")
+    other.define(disk(f"{marked.directory}/{overlay}"))
+    marked.snapshot("s1", "reverted")
+    marked.write(1, "vdb")
+    if not is_used:
+        other.domain.undefine()
+
+    marked.snapshot("s2", "reverted")
+
+    assert marked.read("vdb") == 1
+    assert (overlay in marked.files()) == is_used
+
+
+def test_excluded_disk_keeps_its_content_from_another_branch(marked):
+    marked.define(disk(marked.image("root")))
+    attach(marked, marked.image("data"), "vdb", "--config")
+    marked.snapshot("s1")
+    marked.snapshot("s2")
+    marked.virsh("snapshot-create-as", "s3", "--disk-only", "--diskspec", "vdb,snapshot=no")
+    marked.snapshot("s1", "reverted")
+    marked.write(1, "vdb")
+
+    marked.snapshot("s3", "reverted")
+
+    assert marked.read("vdb") == 1
+
+
+def test_revert_to_another_branch_keeps_the_golden_image(marked):
+    """The branches meet in an image that is no longer the content of a snapshot."""
+    golden = marked.image("golden")
+    marked.define(disk(marked.image("clone", "qcow2", "-b", golden, "-F", "qcow2")))
+    digest = marked.digest(golden)
+    marked.write(1)
+    marked.snapshot("s1")
+    marked.write(2)
+    marked.snapshot("s2")
+    marked.snapshot("s1", "reverted")
+    marked.snapshot("s1", "absent")
+
+    marked.snapshot("s2", "reverted")
+
+    assert (marked.read(), marked.digest(golden)) == (2, digest)
+
+
 @pytest.fixture
 def secret(marked):
     xml = f"<secret private='yes'><usage type='volume'><volume>/{marked.name}</volume></usage></secret>"
