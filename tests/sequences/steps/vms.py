@@ -53,6 +53,8 @@ def set_power(world):
     state = world.pick.one(state for state in states if state != vm.power)
     cannot_save = state == "saved" and (vm.power == "stopped" or world.is_stateless(vm))
     ends_transient = not vm.persistent and state in ("stopped", "restarted", "saved")
+    if (vm.power, state) == ("saved", "restarted"):
+        world.fault = None  # The first run resumes the VM. A second one would restart it.
     result = change_vm(world, vm, may_refuse=cannot_save or ends_transient, state=state)
     if result and (vm.power, state) != ("saved", "stopped"):
         vm.set_power(state)
