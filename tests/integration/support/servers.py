@@ -61,7 +61,8 @@ def secret(lab: Lab, host: str, usage: str, value: bytes) -> Iterator[Any]:
 
 # NFSv3 requires rpcbind. Without Graceless, a new server waits for clients of the previous one.
 _GANESHA = f"""
-NFS_CORE_PARAM {{ Protocols = 3, 4; mount_path_pseudo = true; Enable_NLM = false; Enable_RQUOTA = false; }}
+NFS_CORE_PARAM {{ Protocols = 3, 4; mount_path_pseudo = true; Enable_NLM = false; Enable_RQUOTA = false;
+    allow_set_io_flusher_fail = true; }}
 NFSV4 {{ Graceless = true; }}
 EXPORT {{
     Export_Id = 1; Path = {_EXPORT}; Pseudo = /export;

@@ -6,11 +6,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+import tempfile
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 
 from kvmlab.errors import LabError
 from kvmlab.run import attempt, run
+from kvmlab.settings import CODENAMES
 
 FORMAT = "$(ORIGIN)|$(REPO_URI)|$(RELEASE)|$(COMPONENT)"
 FETCH_SETTINGS = re.compile(
@@ -51,8 +54,14 @@ def source_lines(targets: str, origin: str) -> list[str]:
     return [" ".join([source, *components]) for source, components in components_by_source.items()]
 
 
-def sources() -> list[str]:
-    """Return the package sources of the distribution. Updates the package lists if necessary."""
+def suite(release: str) -> str:
+    """Return the codename of a release of Debian. Ubuntu has no sources for these, and uses its own release."""
+    origin, own = machine_release()
+    return CODENAMES[release] if origin == "Debian" else own
+
+
+def sources(wanted: str) -> list[str]:
+    """Return the package sources of the distribution, for the codename `wanted`. Updates the lists if necessary."""
     origin, codename = machine_release()
     for refresh in (False, True):
         if refresh:
@@ -60,7 +69,7 @@ def sources() -> list[str]:
         listing = run(["apt-get", "indextargets", "--format", FORMAT, "Created-By: Packages"], "read apt's sources")
         lines = source_lines(listing, origin)
         if any(f" {codename} " in line for line in lines):
-            return lines
+            return [line.replace(f" {codename}", f" {wanted}") for line in lines]
     raise LabError(f"apt has no source for {origin} {codename}. Add one to /etc/apt/sources.list.d.")
 
 
@@ -79,9 +88,31 @@ def candidates(policy: str) -> set[str]:
     return {name for name, version in versions if version != "(none)"}
 
 
-def known(packages: Sequence[str]) -> set[str]:
+def known(packages: Sequence[str], options: Sequence[str] = ()) -> set[str]:
     """Return those of the packages that apt can install."""
-    return candidates(run(["apt-cache", "policy", *packages], "look up packages"))
+    return candidates(run(["apt-cache", *options, "policy", *packages], "look up packages"))
+
+
+@contextmanager
+def other_system(codename: str) -> Iterator[list[str]]:
+    """Yield the options with which apt sees a system of this release without packages, and not this machine."""
+    with tempfile.TemporaryDirectory(prefix="lab-apt-") as folder:
+        Path(folder).chmod(0o755)  # apt downloads as an unprivileged user
+        Path(folder, "partial").mkdir()
+        Path(folder, "sources.list").write_text("\n".join([*sources(codename), ""]))
+        paths = {"Etc::sourcelist": f"{folder}/sources.list", "Etc::sourceparts": "/dev/null", "Cache": folder,
+                 "State::lists": folder, "State::status": "/dev/null"}  # fmt: skip
+        options = [f"--option=Dir::{name}={path}" for name, path in paths.items()]
+        options += ["--option=Debug::NoLocking=1", "--option=APT::List-Cleanup=0", "--option=Acquire::GzipIndexes=0"]
+        run(["apt-get", *options, "update", "-q", "--error-on=any"], f"read the package lists of {codename}")
+        yield options
+
+
+def available(entries: Sequence[str], options: Sequence[str]) -> list[str]:
+    """Return the packages of a list. The release may lack `a?`, and of `a|b`, the first one that it has is used."""
+    choices = [entry.replace("?", "|").split("|") for entry in entries]
+    existing = known([name for names in choices for name in names[:-1]], options)
+    return sorted({next((name for name in names if name in existing), names[-1]) for names in choices} - {""})
 
 
 def install(packages: Iterable[str]) -> None:

@@ -21,7 +21,8 @@ NOT_UP = 3
 INTERRUPTED = 130
 EPILOG = """Exit codes: 0 success, 1 error, 2 invalid arguments, 3 problem found by status, 130 interrupted.
 exec and ssh return the exit code of the command.
-Environment: KVMOPS_LAB_NAME (name of the lab), KVMOPS_LAB_CACHE (directory for images)."""
+Environment: KVMOPS_LAB_NAME (name of the lab), KVMOPS_LAB_CACHE (directory for images),
+KVMOPS_LAB_RELEASE (Debian 12 or 13 on the hosts; 12,13 gives h1 the first, and all other hosts the second)."""
 Subcommand = Callable[[Lab, argparse.Namespace], int]
 
 
@@ -118,7 +119,7 @@ def _build(lab: Lab, options: argparse.Namespace) -> int:
     lab.cache.mkdir(parents=True, exist_ok=True)
     if options.image == "root":
         with labs.changing(lab, log):
-            image.ensure(lab, log)
+            image.ensure(lab, lab.releases[0], log)
     else:
         guests.ensure(lab.cache, [options.image], log)
     return 0

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from kvmlab import apt
 from kvmlab import guests_disk as disk
 from kvmlab.guests_debootstrap import add_files, in_system, install_system, kernel_files, package_list, remove_identity
 from kvmlab.guests_packages import install_tools
@@ -23,7 +24,7 @@ def build(sources: Path, scratch: Path, into: Path) -> list[Path]:
     """Build the disk image, which boots with BIOS, and return it."""
     install_tools(disk.TOOLS)
     tree = scratch / "system"
-    install_system(tree, package_list(sources / "packages"), sources / "early")
+    install_system(tree, package_list(sources / "packages"), sources / "early", apt.machine_release()[1])
     set_up(tree, sources)
     return [write_disk(tree, sources, scratch, into / "debian.qcow2")]
 

@@ -28,13 +28,15 @@ def package_list(path: Path) -> list[str]:
     return [word for line in path.read_text().splitlines() for word in line.split("#")[0].split()]
 
 
-def install_system(tree: Path, packages: list[str], early: Path) -> None:
-    """Install a minimal system with these packages into a new directory.
+def install_system(tree: Path, packages: list[str], early: Path, suite: str) -> None:
+    """Install a minimal system of the release `suite` with these packages into a new directory.
 
     The files in the directory `early` are copied before the packages are configured.
     """
     install_tools({"mmdebstrap": "mmdebstrap"})
-    sources, suite = apt.sources(), apt.machine_release()[1]
+    sources = apt.sources(suite)
+    with apt.other_system(suite) as other:
+        packages = apt.available(packages, other)
     settings = apt.settings(run(["apt-config", "dump", "Acquire"], "read apt's settings"))
     argv = ["mmdebstrap", "--mode=root", "--variant=minbase", "--format=directory", f"--include={','.join(packages)}"]
     options = [f"--aptopt={line}" for line in settings]

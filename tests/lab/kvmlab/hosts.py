@@ -57,7 +57,7 @@ def _write_identity(host: Host, image: Path, upper: Path) -> None:
     """Write host name, package source, UUID, and keys of the host."""
     (upper / "etc/apt/apt.conf.d").mkdir(parents=True)
     (upper / "etc/apt/apt.conf.d/99zz-lab").write_text('Acquire::http::Proxy "DIRECT";\n')
-    (upper / "etc/apt/sources.list").write_text(repository.source(host.lab))
+    (upper / "etc/apt/sources.list").write_text(repository.source(host))
     (upper / "etc/hostname").write_text(f"{host.name}\n")
     (upper / "etc/hosts").write_text(host.lab.etc_hosts())
     (upper / "etc/resolv.conf").write_text(f"nameserver {host.lab.controller_address}\n")  # dnsmasq needs it

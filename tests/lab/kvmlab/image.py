@@ -16,14 +16,14 @@ from pathlib import Path
 
 from kvmlab import apt
 from kvmlab.errors import LabError
+from kvmlab.guests_debootstrap import package_list
 from kvmlab.locks import locked
 from kvmlab.run import Argv, Log, environment, last_line, run
-from kvmlab.settings import Lab
+from kvmlab.settings import CODENAMES, Lab
 from kvmlab.trees import OWN_MOUNTS, remove_tree
 
 TREE = Path(__file__).resolve().parent.parent / "root"
 BARE_PACKAGES, PACKAGES = TREE / "packages-bare.txt", TREE / "packages.txt"
-OPTIONAL = "?"
 VERSION = 3  # increase it if a change of the code below changes the image
 APT_OPTIONS = ('APT::Install-Recommends "false"', 'Acquire::Languages "none"')
 DPKG_OPTIONS = ("force-unsafe-io", "path-exclude=/usr/share/man/*", "path-exclude=/usr/share/doc/*",
@@ -37,37 +37,31 @@ MASKED = (
 )  # fmt: skip
 
 
-def packages(text: str) -> tuple[list[str], list[str]]:
-    """Return the required and the optional packages of a package list."""
-    names = [name for line in text.splitlines() if not line.startswith("#") for name in line.split()]
-    required = [name for name in names if not name.endswith(OPTIONAL)]
-    return required, [name.removesuffix(OPTIONAL) for name in names if name.endswith(OPTIONAL)]
-
-
-def recipe() -> str:
+def recipe(release: str) -> str:
     """Return a hash of all settings and files that determine the image, except the versions of packages."""
-    settings = (VERSION, apt.machine_release(), APT_OPTIONS, DPKG_OPTIONS, MASKED)
+    settings = (VERSION, apt.suite(release), APT_OPTIONS, DPKG_OPTIONS, MASKED)
     digest = hashlib.sha256(repr(settings).encode())
     for path in sorted(path for path in TREE.rglob("*") if path.is_file() and path.suffix != ".pyc"):
         digest.update(path.name.encode() + b"\0" + path.read_bytes() + b"\0")
     return digest.hexdigest()[:12]
 
 
-def path(lab: Lab, bare: bool = False) -> Path:
+def path(lab: Lab, release: str, bare: bool = False) -> Path:
     """Return the path of the current image, which may not exist. The bare image has neither libvirt nor QEMU."""
-    return lab.cache / f"root-{'bare-' if bare else ''}{recipe()}"
+    return lab.store(release) / f"root-{'bare-' if bare else ''}{recipe(release)}"
 
 
-def ensure(lab: Lab, log: Log, bare: bool = False) -> Path:
+def ensure(lab: Lab, release: str, log: Log, bare: bool = False) -> Path:
     """Build the current image if it does not exist, and return its path. An incomplete image has a temporary name."""
-    image = path(lab, bare)
+    image = path(lab, release, bare)
+    image.parent.mkdir(parents=True, exist_ok=True)
     with locked(lab.cache / ".root.lock", log, "another build of the root image") as lock:
         clear_interrupted(lab)
         if not image.exists():
-            log("building the root image of the hosts (once, 1 to 2 minutes)")
+            log(f"building the root image of the hosts with {apt.suite(release)} (once, 1 to 2 minutes)")
             started = time.monotonic()
             folder = Path(tempfile.mkdtemp(prefix=".building-root-", dir=lab.cache))
-            _build(folder, Build(lock, lab.state / "log" / "image.log", log), bare)
+            _build(folder, Build(lock, lab.state / "log" / "image.log", log), apt.suite(release), bare)
             os.rename(folder / "root", image)
             log(f"built the root image in {time.monotonic() - started:.0f} s")
             clear_interrupted(lab)
@@ -87,7 +81,8 @@ class Build:
 def remove_unused(lab: Lab, current: bool = True) -> None:
     """Delete images that no host of any lab on this machine uses. With `current`, keep the current images."""
     used = {Path(file.read_text().strip()) for file in Path("/var/lib").glob("*-lab/hosts/h*/image")}
-    for unused in set(lab.cache.glob("root-*")) - used - ({path(lab), path(lab, bare=True)} if current else set()):
+    kept = {path(lab, release, bare) for release in CODENAMES for bare in (False, True) if current}
+    for unused in set(lab.cache.glob("debian*/root-*")) - used - kept:
         remove_tree(unused)
 
 
@@ -97,10 +92,9 @@ def clear_interrupted(lab: Lab) -> None:
         remove_tree(folder)
 
 
-def _build(folder: Path, build: Build, bare: bool) -> None:
+def _build(folder: Path, build: Build, codename: str, bare: bool) -> None:
     root, listing = folder / "root", folder / "sources.list"
-    codename = apt.machine_release()[1]
-    listing.write_text("\n".join([*apt.sources(), ""]))
+    listing.write_text("\n".join([*apt.sources(codename), ""]))
     watched([*OWN_MOUNTS, *bootstrap_command(root, listing, codename, bare)], "build the root image", build)
     build.log("configuring the root image")
     shutil.copytree(TREE, root, dirs_exist_ok=True, ignore=shutil.ignore_patterns("packages*.txt", "__pycache__"))
@@ -119,8 +113,8 @@ def _build(folder: Path, build: Build, bare: bool) -> None:
 
 def bootstrap_command(root: Path, listing: Path, codename: str, bare: bool) -> list[str]:
     """Return the command that installs all packages into a new directory."""
-    required, optional = packages(BARE_PACKAGES.read_text() + ("" if bare else PACKAGES.read_text()))
-    names = sorted({*required, *(apt.known(optional))})
+    with apt.other_system(codename) as other:
+        names = apt.available(package_list(BARE_PACKAGES) + ([] if bare else package_list(PACKAGES)), other)
     dump = run(["apt-config", "dump", "Acquire"], "read the settings of apt")
     options = [f"--aptopt={line}" for line in (*APT_OPTIONS, *apt.settings(dump))]
     options += [f"--dpkgopt={line}" for line in DPKG_OPTIONS]

@@ -16,7 +16,7 @@ from kvmlab.cgroups import WORK, Group
 from kvmlab.errors import LabError
 from kvmlab.locks import locked
 from kvmlab.run import Log, each, together
-from kvmlab.settings import MAX_HOSTS, Host, Lab
+from kvmlab.settings import CODENAMES, MAX_HOSTS, Host, Lab
 from kvmlab.trees import remove_tree
 
 DEFAULT_HOSTS = 3
@@ -35,6 +35,7 @@ class Status:
     bmc: bool
     partition: list[str]
     bare: bool = False
+    release: str = ""
 
     @property
     def ready(self) -> bool:
@@ -62,14 +63,12 @@ def changing(lab: Lab, log: Log) -> Iterator[None]:
 
 def members(lab: Lab) -> list[Host]:
     """Return all hosts of the lab, including those that are off."""
-    record = lab.state / "lab.json"
-    return lab.hosts(json.loads(record.read_text())["hosts"]) if record.exists() else []
+    return lab.hosts(json.loads(lab.record.read_text())["hosts"]) if lab.record.exists() else []
 
 
 def is_bare(lab: Lab) -> bool:
     """Return whether the hosts of the lab were created without libvirt and QEMU."""
-    record = lab.state / "lab.json"
-    return record.exists() and bool(json.loads(record.read_text()).get("bare"))
+    return lab.record.exists() and bool(json.loads(lab.record.read_text()).get("bare"))
 
 
 def up(lab: Lab, count: int | None, log: Log, bare: bool = False) -> None:
@@ -81,31 +80,37 @@ def up(lab: Lab, count: int | None, log: Log, bare: bool = False) -> None:
                        "To reduce the number, run 'lab down' first.")  # fmt: skip
     if existing and bare != is_bare(lab):
         raise LabError(f"The lab was started {'without' if bare else 'with'} --bare. Run 'lab down' first.")
+    if existing and lab.releases != lab.recorded_releases():
+        raise LabError("The lab was started with another KVMOPS_LAB_RELEASE. Run 'lab down' first.")
+    releases = sorted(set(lab.releases))
     if len(existing) == count and all(status.ready for status in states(lab)):
         keys.ensure(lab)
         guests.ensure(lab.cache, GUESTS, log)
-        repository.fill(lab, log)
+        each(releases, lambda release: repository.fill(lab, release, log))
         log(f"the lab is running: {names(existing)}")
         return
-    requirements.check(lab, log, image_missing=not image.path(lab, bare).exists())
+    requirements.check(lab, log, image_missing=not all(image.path(lab, name, bare).exists() for name in releases))
     keys.ensure(lab)
-    repository.fill(lab, log)
-    together(lambda: image.ensure(lab, log, bare), lambda: guests.ensure(lab.cache, GUESTS, log))
+    each(releases, lambda release: repository.fill(lab, release, log))
+    together(
+        lambda: each(releases, lambda release: image.ensure(lab, release, log, bare)),
+        lambda: guests.ensure(lab.cache, GUESTS, log),
+    )
     kvm.ensure(lab, log)
-    keys.replace(lab.state / "lab.json", json.dumps({"hosts": count, "bare": bare}))
-    _bring_up(lab.hosts(count), image.path(lab, bare), log)
+    keys.replace(lab.record, json.dumps({"hosts": count, "bare": bare, "releases": lab.releases}))
+    _bring_up(lab.hosts(count), bare, log)
 
 
 def names(group: list[Host]) -> str:
     return ", ".join(host.name for host in group)
 
 
-def _bring_up(group: list[Host], root: Path, log: Log) -> None:
+def _bring_up(group: list[Host], bare: bool, log: Log) -> None:
     lab = group[0].lab
     network.ensure_control(lab)
     for incomplete in (lab.state / "hosts").glob(".making-*"):
         remove_tree(incomplete)
-    each(group, lambda host: _boot(host, root))
+    each(group, lambda host: _boot(host, image.path(lab, host.release, bare)))
     for host, failed in zip(group, each(group, hosts.wait_until_booted), strict=True):
         log(f"{host.name} is running at {host.address}" + (f"; failed units: {failed}" if failed else ""))
     repository.serve(lab)
@@ -146,7 +151,7 @@ def down(lab: Lab, keep: bool, log: Log) -> None:
 
 def discard(lab: Lab) -> None:
     """Delete the disks of the hosts, and the record of their number."""
-    (lab.state / "lab.json").unlink(missing_ok=True)
+    lab.record.unlink(missing_ok=True)
     remove_tree(lab.state / "hosts")
 
 
@@ -157,8 +162,10 @@ def clean(lab: Lab, log: Log) -> None:
     log(f"deleting the images in {lab.cache}")
     image.clear_interrupted(lab)
     image.remove_unused(lab, current=False)
-    remove_tree(repository.folder(lab))
-    for folder in (lab.cache / "guests", lab.cache / "vm_hosts", lab.state / "keys", lab.state / "log"):
+    for release in CODENAMES:
+        remove_tree(repository.folder(lab, release))
+        remove_tree(lab.store(release) / "vm_hosts")
+    for folder in (lab.cache / "guests", lab.state / "keys", lab.state / "log"):
         remove_tree(folder)
     for file in (lab.key, lab.key.with_suffix(".pub"), lab.known_hosts, lab.bmc_password, lab.state / "kvm"):
         file.unlink(missing_ok=True)
@@ -205,7 +212,7 @@ def _state(host: Host) -> Status:
     return Status(
         name=host.name, power="on" if on else "off", address=host.address, libvirt=libvirt,
         shared=on and gluster.is_mounted(host), bmc=bmc.is_running(host), partition=network.partition_of(host),
-        bare=is_bare(host.lab),
+        bare=is_bare(host.lab), release=host.release,
     )  # fmt: skip
 
 

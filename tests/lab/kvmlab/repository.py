@@ -16,38 +16,39 @@ from kvmlab.guests import digest
 from kvmlab.guests_debootstrap import package_list
 from kvmlab.locks import locked
 from kvmlab.run import Log, attempt, environment, run, wait_for
-from kvmlab.settings import Lab
+from kvmlab.settings import Host, Lab
 from kvmlab.trees import remove_tree
 
 PACKAGES = Path(__file__).resolve().parent.parent / "repository.txt"
 PORT = "3142"
 
 
-def folder(lab: Lab) -> Path:
-    return lab.cache / "repository"
+def folder(lab: Lab, release: str) -> Path:
+    return lab.store(release) / "repository"
 
 
-def source(lab: Lab) -> str:
-    """Return the sources.list of the hosts. The apt of this machine has verified the packages."""
-    return f"deb [trusted=yes] http://{lab.controller_address}:{PORT}/ ./\n"
+def source(host: Host) -> str:
+    """Return the sources.list of a host. The apt of this machine has verified the packages."""
+    path = folder(host.lab, host.release).relative_to(host.lab.cache)
+    return f"deb [trusted=yes] http://{host.lab.controller_address}:{PORT}/{path}/ ./\n"
 
 
-def fill(lab: Lab, log: Log) -> None:
-    """Download the packages, unless they were downloaded for the current list and root image."""
-    recipe, stamp = digest([PACKAGES], image.recipe()), folder(lab) / "recipe"
+def fill(lab: Lab, release: str, log: Log) -> None:
+    """Download the packages with all dependencies, unless they were downloaded for the current list and root image."""
+    target = folder(lab, release)
+    recipe, stamp = digest([PACKAGES], image.recipe(release)), target / "recipe"
     with locked(lab.cache / ".repository.lock", log, "another download of packages"):
         if stamp.exists() and stamp.read_text() == recipe:
             return
-        log("downloading the packages for the repository of the lab")
-        remove_tree(folder(lab))
-        (folder(lab) / "partial").mkdir(parents=True)
-        apt.update()
-        # Without the status of this machine, apt downloads all dependencies.
-        settings = ("Dir::State::status=/dev/null", f"Dir::Cache::archives={folder(lab)}", "Debug::NoLocking=1")
-        download = ["apt-get", *(f"--option={setting}" for setting in settings), "install", "--download-only", "-qy"]
-        run([*download, "--no-install-recommends", *package_list(PACKAGES)], "download packages for the hosts")
-        index = run(["env", "-C", folder(lab), "apt-ftparchive", "packages", "."], "index the packages")
-        (folder(lab) / "Packages").write_text(index)
+        log(f"downloading the packages of {apt.suite(release)} for the repository of the lab")
+        remove_tree(target)
+        (target / "partial").mkdir(parents=True)
+        with apt.other_system(apt.suite(release)) as options:
+            download = ["apt-get", *options, f"--option=Dir::Cache::archives={target}", "install", "--download-only"]
+            names = apt.available(package_list(PACKAGES), options)
+            run([*download, "-qy", "--no-install-recommends", *names], "download packages for the hosts")
+        index = run(["env", "-C", target, "apt-ftparchive", "packages", "."], "index the packages")
+        (target / "Packages").write_text(index)
         stamp.write_text(recipe)
 
 
@@ -55,7 +56,7 @@ def serve(lab: Lab) -> None:
     """Start the web server of the repository on the management network, if it is not running."""
     group, log = Group(lab, "repository"), lab.state / "log" / "repository.log"
     in_network = ["nsenter", f"--net={network.NETNS / lab.namespace}"]
-    server = [sys.executable, "-m", "http.server", "--bind", lab.controller_address, "--directory", folder(lab), PORT]
+    server = [sys.executable, "-m", "http.server", "--bind", lab.controller_address, "--directory", lab.cache, PORT]
     if not group.members():
         with log.open("w") as out:
             subprocess.Popen(

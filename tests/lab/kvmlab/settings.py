@@ -5,9 +5,10 @@
 
 from __future__ import annotations
 
+import json
 import uuid
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from kvmlab.errors import LabError
@@ -17,6 +18,9 @@ MANAGEMENT = "10.77.0"
 STORAGE = "10.78.0"
 VM_HOSTS = ("v1", "v2", "v3")
 BMC_PORT = 6230
+# The releases of Debian that hosts can have.
+CODENAMES = {"12": "bookworm", "13": "trixie"}
+DEFAULT_RELEASE = "13"
 
 
 @dataclass(frozen=True)
@@ -29,6 +33,11 @@ class Host:
     @property
     def name(self) -> str:
         return f"h{self.number}"
+
+    @property
+    def release(self) -> str:
+        """Return the release of Debian. The last one of the lab applies to all further hosts."""
+        return self.lab.releases[: self.number][-1]
 
     @property
     def address(self) -> str:
@@ -81,17 +90,35 @@ class Lab:
     cache: Path
     state: Path
     run: Path
+    releases: tuple[str, ...] = (DEFAULT_RELEASE,)
 
     @classmethod
     def from_environment(cls, environment: Mapping[str, str]) -> Lab:
-        """Return the lab that KVMOPS_LAB_NAME and KVMOPS_LAB_CACHE select. Raises LabError if they are invalid."""
+        """Return the lab that the variables KVMOPS_LAB_* select. Raises LabError if they are invalid."""
         name = environment.get("KVMOPS_LAB_NAME") or "kvmops"
         if not (name.isascii() and name.isalnum() and len(name) <= 20):
             raise LabError(f"KVMOPS_LAB_NAME: '{name}' is invalid. Use up to 20 letters and digits.")
         cache = Path(environment.get("KVMOPS_LAB_CACHE") or "/var/cache/kvmops-lab")
         if not cache.is_absolute() or set(str(cache)) & set(",:\\ "):
             raise LabError(f"KVMOPS_LAB_CACHE: '{cache}' is invalid. Use an absolute path without , : \\ and spaces.")
-        return cls(name, cache, Path(f"/var/lib/{name}-lab"), Path(f"/run/{name}-lab"))
+        lab = cls(name, cache, Path(f"/var/lib/{name}-lab"), Path(f"/run/{name}-lab"))
+        text = environment.get("KVMOPS_LAB_RELEASE", "")
+        releases = tuple(text.replace(",", " ").split()) or lab.recorded_releases() or lab.releases
+        if not set(releases) <= set(CODENAMES):
+            raise LabError(f"KVMOPS_LAB_RELEASE: '{text}' is invalid. Use {' or '.join(CODENAMES)}, or a list: 12,13.")
+        return replace(lab, releases=releases)
+
+    @property
+    def record(self) -> Path:
+        """The file that says how the existing hosts were created."""
+        return self.state / "lab.json"
+
+    def recorded_releases(self) -> tuple[str, ...]:
+        return tuple(json.loads(self.record.read_text()).get("releases", ())) if self.record.exists() else ()
+
+    def store(self, release: str) -> Path:
+        """Return the directory for the images and packages of a release."""
+        return self.cache / f"debian{release}"
 
     def host(self, name: str) -> Host:
         """Return the host h1 … h9. Raises LabError for other names."""

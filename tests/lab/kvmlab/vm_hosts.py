@@ -19,7 +19,7 @@ from kvmlab.errors import LabError
 from kvmlab.guests import SOURCES
 from kvmlab.keys import HOST_KEY
 from kvmlab.run import Log, run
-from kvmlab.settings import MANAGEMENT, STORAGE, VM_HOSTS, Lab
+from kvmlab.settings import MANAGEMENT, STORAGE, VM_HOSTS, Host, Lab
 from kvmlab.vm_hosts_machine import Machine
 
 TIMEOUT = 300.0  # seconds; takes about 2 s on an idle machine
@@ -33,9 +33,8 @@ def up(count: int, log: Log) -> None:
         raise LabError(f"The lab can have 1 to {len(VM_HOSTS)} VM hosts, not {count}.")
     if not Path("/run/netns", lab.namespace).exists() or not lab.key.exists():
         raise LabError("The lab is not running. Start it with 'lab up'.")
-    image = vm_hosts_image.ensure(lab, log)
     for number in range(1, count + 1):
-        _up(lab, number, image, log)
+        _up(lab, number, vm_hosts_image.ensure(lab, Host(number, lab).release, log), log)
 
 
 def _lab() -> Lab:

@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from kvmlab import qmp, vm_hosts_machine
+from kvmlab import apt, qmp, vm_hosts_machine
 from kvmlab.guests import SOURCES, digest, locked
 from kvmlab.guests_debootstrap import add_files, in_system, install_system, package_list, remove_identity
 from kvmlab.guests_disk import copy_file
@@ -62,25 +62,25 @@ class Image:
         return self.folder / "state"
 
 
-def recipe() -> str:
+def recipe(suite: str) -> str:
     """Return a hash of all sources and settings of the image. The saved state needs the same hardware and QEMU."""
     qemu = run(["qemu-system-x86_64", "--version"], "read the version of QEMU")
     hardware = vm_hosts_machine.command_line(Machine("v0", Path("run"), Path("disks"), "none"), Path("loader"))
     folders = (SOURCES / "vm_hosts/files", SOURCES / "debian/early")
     files = sorted(path for folder in folders for path in folder.rglob("*") if path.is_file())
-    parameters = repr((REVISION, qemu, hardware, ROOT_GIB, SPARE_GIB, ENABLED_UNITS, MASKED_UNITS, IDLE_UNITS))
+    parameters = repr((REVISION, suite, qemu, hardware, ROOT_GIB, SPARE_GIB, ENABLED_UNITS, MASKED_UNITS, IDLE_UNITS))
     return digest([SOURCES / "vm_hosts/packages", *files], parameters)[:16]
 
 
-def ensure(lab: Lab, log: Log) -> Image:
+def ensure(lab: Lab, release: str, log: Log) -> Image:
     """Build the current image if it does not exist (3 minutes), and return it."""
     install_tools(TOOLS)
-    store = lab.cache / "vm_hosts"
+    store, suite = lab.store(release) / "vm_hosts", apt.suite(release)
     store.mkdir(parents=True, exist_ok=True)
     with locked(store, "host"):
-        image = Image(store / recipe())
+        image = Image(store / recipe(suite))
         if not image.folder.exists():
-            _build(store, image.folder, f"{lab.name}-vmbuild", log)
+            _build(store, image.folder, suite, f"{lab.name}-vmbuild", log)
             _remove_outdated(store, image.folder)
     return image
 
@@ -91,13 +91,13 @@ def _remove_outdated(store: Path, current: Path) -> None:
             run(["rm", "-rf", folder], f"delete the outdated image {folder}")
 
 
-def _build(store: Path, folder: Path, namespace: str, log: Log) -> None:
+def _build(store: Path, folder: Path, suite: str, namespace: str, log: Log) -> None:
     started = time.monotonic()
     with tempfile.TemporaryDirectory(prefix=".building-host-", dir=store) as work:
         scratch, output = Path(work), Path(work, "done")
         output.mkdir()
         log("installing the system of the VM hosts (about 2 minutes)")
-        image = _install(scratch, Image(output))
+        image = _install(scratch, Image(output), suite)
         log("booting the VM host, and saving its state (about 40 s)")
         with _namespace(namespace):
             _boot_and_save(Machine("build", scratch / "run", scratch / "run", namespace), image)
@@ -105,9 +105,9 @@ def _build(store: Path, folder: Path, namespace: str, log: Log) -> None:
     log(f"built the image of the VM hosts in {time.monotonic() - started:.0f} s")
 
 
-def _install(scratch: Path, image: Image) -> Image:
+def _install(scratch: Path, image: Image, suite: str) -> Image:
     tree, raw = scratch / "system", scratch / "root.raw"
-    install_system(tree, package_list(SOURCES / "vm_hosts/packages"), SOURCES / "debian/early")
+    install_system(tree, package_list(SOURCES / "vm_hosts/packages"), SOURCES / "debian/early", suite)
     set_up(tree)
     in_system(tree, "cp", "-r", "/usr/lib/grub/i386-pc", "/boot/grub")
     in_system(

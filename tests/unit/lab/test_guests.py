@@ -181,6 +181,6 @@ def test_maximum_number_of_vm_hosts(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_recipe_of_the_vm_host_image_depends_on_qemu(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(vm_hosts_image, "run", lambda *_arguments: "QEMU emulator version 7.2.22")
-    before = vm_hosts_image.recipe()
+    before = vm_hosts_image.recipe("trixie")
     monkeypatch.setattr(vm_hosts_image, "run", lambda *_arguments: "QEMU emulator version 7.2.23")
-    assert vm_hosts_image.recipe() != before
+    assert vm_hosts_image.recipe("trixie") != before

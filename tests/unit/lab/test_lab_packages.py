@@ -88,13 +88,22 @@ def test_unsupported_distribution(monkeypatch: pytest.MonkeyPatch) -> None:
         apt.machine_release()
 
 
-def test_packages_of_the_image() -> None:
-    assert image.packages("# topic\na b?\n\nc\n") == (["a", "c"], ["b"])
+def test_optional_packages(monkeypatch):
+    monkeypatch.setattr(apt, "known", lambda names, _options: set(names) - {"old"})
+    assert apt.available(["c", "new?", "old?", "old|a", "b|d"], []) == ["a", "b", "c", "new"]
 
 
-def test_recipe_of_the_image_depends_on_the_release(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sources_of_another_release(monkeypatch):
     monkeypatch.setattr(apt, "machine_release", lambda: ("Debian", "bookworm"))
-    before = image.recipe()
-    assert image.recipe() == before
-    monkeypatch.setattr(apt, "machine_release", lambda: ("Debian", "trixie"))
-    assert image.recipe() != before
+    monkeypatch.setattr(apt, "run", lambda *_arguments: ONE_MIRROR)
+    assert [line.split()[2] for line in apt.sources(apt.suite("13"))] == ["trixie", "trixie-security"]
+
+
+def test_ubuntu_uses_its_own_release(monkeypatch):
+    monkeypatch.setattr(apt, "machine_release", lambda: ("Ubuntu", "noble"))
+    assert apt.suite("13") == "noble"
+
+
+def test_recipe_of_the_image_depends_on_the_release(monkeypatch):
+    monkeypatch.setattr(apt, "machine_release", lambda: ("Debian", "bookworm"))
+    assert image.recipe("12") != image.recipe("13")

@@ -31,6 +31,17 @@ def test_names_of_the_default_lab(lab: Lab) -> None:
     ]
 
 
+@pytest.mark.parametrize(("text", "releases"), [("", "13 13 13"), ("12", "12 12 12"), ("12, 13", "12 13 13")])
+def test_releases_of_the_hosts(text, releases):
+    lab = Lab.from_environment({"KVMOPS_LAB_NAME": "neverstarted", "KVMOPS_LAB_RELEASE": text})
+    assert [host.release for host in lab.hosts(3)] == releases.split()
+
+
+def test_unknown_release():
+    with pytest.raises(LabError, match=r"'11' is invalid\. Use 12 or 13"):
+        Lab.from_environment({"KVMOPS_LAB_RELEASE": "11"})
+
+
 def test_labs_share_only_the_cache(lab: Lab) -> None:
     second = Lab.from_environment({"KVMOPS_LAB_NAME": "other"})
     assert second.cache == lab.cache
