@@ -68,6 +68,8 @@ class Vm:
     # The images with which it was last started.
     started_with: object = None
     encrypted_overlays: int = 0
+    # It had a snapshot with memory while it was paused.
+    has_sent_memory: bool = False
 
     @property
     def active(self):
