@@ -76,6 +76,11 @@ class Vm:
         return self.power in ("running", "paused")
 
     @property
+    def may_be_inactive(self):
+        """Whether QEMU may refuse to read the memory until the VM is resumed."""
+        return self.power == "paused" and self.has_sent_memory
+
+    @property
     def disks(self):
         return list(dict.fromkeys([*self.config.values(), *self.live.values()]))
 

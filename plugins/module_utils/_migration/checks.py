@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import os
 import socket
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -22,10 +22,12 @@ from .._core.units import KIB, MIB, format_size, libvirt_bytes
 from .._core.xml import parse_xml
 from .._domain_xml.devices.disk import target_of
 from .._host.certificate import DIRECTORIES
+from .._libvirt.existence import is_missing
 from .._libvirt.filters import BASE, GROUP, content_of, groups_in, groups_of, read_filter
 from .._libvirt.maintenance import HOOK, MAINTENANCE, parse_maintenance
 from .._network.ports import read_port
 from .._storage.remote_files import read_file
+from .._vm.monitor import PAUSED_SINCE_SAVE, has_inactive_images
 from .spec import TUNNEL, MigrationSpec
 from .state import VmOnHost
 
@@ -111,7 +113,7 @@ def _devices(candidate: Candidate) -> Iterator[str]:
 
 def _networks(candidate: Candidate) -> Iterator[str]:
     """Check that the networks, bridges, and filters of the NICs exist on the destination."""
-    peer, host = candidate.peer, candidate.spec.host
+    peer, host, warnings = candidate.peer, candidate.spec.host, candidate.host.warnings
     for source in candidate.find_all("devices/interface/source"):
         name, bridge = source.get("network"), source.get("bridge") or source.get("dev")
         if name:
@@ -119,12 +121,11 @@ def _networks(candidate: Candidate) -> Iterator[str]:
             if network is None or not network.isActive():
                 problem = "does not exist" if network is None else "is not active"
                 yield f"uses network '{name}', which {problem} on {host}; provide it there with kvm_network"
-        elif bridge and _is_missing(peer.connection.interfaceLookupByName, bridge, libvirt.VIR_ERR_NO_INTERFACE):
+        elif bridge and is_missing(peer, "interface", bridge, warnings):
             yield f"uses the interface '{bridge}', which does not exist on {host}; create it there"
-    lookup = peer.connection.nwfilterLookupByName
     for reference in candidate.find_all("devices/interface/filterref"):
         name = reference.get("filter")
-        if not groups_in(name) and _is_missing(lookup, name, libvirt.VIR_ERR_NO_NWFILTER):
+        if not groups_in(name) and is_missing(peer, "network filter", name, warnings):
             yield f"uses the network filter '{name}', which does not exist on {host}; define it there"
 
 
@@ -149,14 +150,6 @@ def _security_groups(candidate: Candidate) -> Iterator[str]:
             yield f"uses security group '{group}', which does not exist {advice}"
         elif here is not None and content_of(here) != content_of(there):
             yield f"uses security group '{group}', which has other rules {advice}"
-
-
-def _is_missing(lookup: Callable[[str], Any], name: str, error_code: int) -> bool:
-    try:
-        lookup(name)
-    except libvirt.libvirtError as error:
-        return bool(error.get_error_code() == error_code)
-    return False
 
 
 def _machine(candidate: Candidate) -> Iterator[str]:
@@ -211,6 +204,8 @@ def _job(candidate: Candidate) -> Iterator[str]:
     domain = candidate.vm.domain
     if domain.state() == [_PAUSED, _IO_ERROR]:
         yield "is paused because a disk had an I/O error; repair the storage, and resume the VM"
+    elif has_inactive_images(domain):
+        yield PAUSED_SINCE_SAVE
     for disk in candidate.xml.iterfind("devices/disk"):
         if disk.find("source") is not None and domain.blockJobInfo(target_of(disk)):
             yield f"has an active block job on disk {target_of(disk)}; wait until it has ended (virsh blockjob)"

@@ -19,7 +19,7 @@ from .._storage.in_use import image_use
 from .._storage.state import VolumeState
 from .._vm import journal
 from .._vm.disks import volume_of
-from .._vm.monitor import has_inactive_images
+from .._vm.monitor import PAUSED_SINCE_SAVE, has_inactive_images
 from .._vm.plan_context import PlanContext
 from .._vm.snapshots import MEMORY_SUFFIX, STATE_SUFFIX
 from .._vm.state_files import has_state_files
@@ -237,10 +237,7 @@ class SnapshotPlanner:
         if spec.memory and not state.active:
             raise ValidationError(f"VM '{spec.vm}' is not running, so it has no memory to save; remove 'memory'.")
         if (spec.memory or not spec.external) and has_inactive_images(self._vm.domain):
-            raise ValidationError(
-                f"VM '{spec.vm}' has been paused since its memory was saved, and QEMU cannot save it again; resume the "
-                "VM first."
-            )
+            raise ValidationError(f"VM '{spec.vm}' {PAUSED_SINCE_SAVE}.")
         if self._vm.domain.listAllCheckpoints():
             raise ValidationError(
                 f"VM '{spec.vm}' has checkpoints of incremental backups, which a snapshot would make useless; delete "

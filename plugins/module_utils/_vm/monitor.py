@@ -11,6 +11,8 @@ from typing import Any
 from .._core.errors import KvmError
 from .._core.libs import libvirt, libvirt_qemu
 
+PAUSED_SINCE_SAVE = "has been paused since its memory was saved, and QEMU cannot read it again; resume the VM first"
+
 
 def monitor(domain: Any, command: str, **arguments: Any) -> Any:
     """Run a command of the QEMU monitor, and return its result."""

@@ -22,7 +22,8 @@ from .spec import VmSpec
 from .state import VmState, read_domain
 
 if TYPE_CHECKING:
-    from .plan_context import PlanContext
+    from .monitor import PAUSED_SINCE_SAVE
+from .plan_context import PlanContext
 
 
 class VmPlan(Plan):
@@ -177,7 +178,10 @@ def _check_interruption(state: VmState, plan: Plan, context: PlanContext) -> Non
         return
     from . import power
 
-    if any(isinstance(change, power.Save) for change in plan.changes) and state.live.xpath("devices/disk/transient"):
+    saves = any(isinstance(change, power.Save) for change in plan.changes)
+    if saves and context.has_inactive_images(state.name):
+        raise ValidationError(f"VM '{state.name}' {PAUSED_SINCE_SAVE}.")
+    if saves and state.live.xpath("devices/disk/transient"):
         raise ValidationError(
             f"VM '{state.name}' has a transient disk, whose changes cannot be saved; pause it, or shut it down."
         )

@@ -12,10 +12,10 @@ import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import filterfalse
-from typing import TYPE_CHECKING, Any, Callable
+from typing import TYPE_CHECKING, Any
 
 from .._core.errors import KvmError, NotFoundError, ValidationError
-from .._core.hypervisor import NO_INTERFACE, NO_NWFILTER, NO_SUPPORT, Hypervisor, from_libvirt_error
+from .._core.hypervisor import NO_SUPPORT, Hypervisor, from_libvirt_error
 from .._core.libs import libvirt
 from .._core.plan import Change
 from .._core.units import MIB
@@ -23,6 +23,7 @@ from .._core.xml import parse_xml, remove_element, to_xml
 from .._domain_xml.default_domain import Platform, select_platform
 from .._domain_xml.devices.interface import mac_of
 from .._libvirt.domains import all_domain_xml
+from .._libvirt.existence import is_missing
 from .._libvirt.filters import BASE, GROUP, combination, filters_bridges, plan_filter, read_filter
 from .._libvirt.maintenance import in_maintenance
 from .._libvirt.pool_types import POOL_TYPES, PoolType
@@ -45,6 +46,7 @@ from .._storage.state import (
 )
 from .._template.library import Template, expected_template
 from .kept_volumes import Deletions
+from .monitor import has_inactive_images
 from .template_health import check_template
 
 if TYPE_CHECKING:
@@ -228,6 +230,10 @@ class PlanContext:
         domain = self._host.domain(vm)
         return domain is not None and bool(domain.memoryStats().get("last_update"))
 
+    def has_inactive_images(self, vm: str) -> bool:
+        domain = self._host.domain(vm)
+        return domain is not None and has_inactive_images(domain)
+
     def image_of(self, image: Any) -> str:
         """Return the identity of the image of a disk, or of the image at a path. It is "" if there is none."""
         identities: Identities = self._host.cached("identities", lambda: Identities(self._host))
@@ -247,18 +253,12 @@ class PlanContext:
             self._host.assume(missing)
 
     def check_interface(self, name: str) -> None:
-        """Raise NotFoundError if the host has no such bridge or device. Skipped if libvirt cannot list interfaces.
-
-        Source: virInterfaceLookupByName.
-        """
-        self._check_exists("interface", name, self._host.connection.interfaceLookupByName, NO_INTERFACE)
+        """Raise NotFoundError if the host has no such bridge or device."""
+        self._check_exists("interface", name)
 
     def check_filter(self, name: str) -> None:
-        """Raise NotFoundError if a network filter does not exist. Skipped if libvirt does not support filters.
-
-        Source: virNWFilterLookupByName.
-        """
-        self._check_exists("network filter", name, self._host.connection.nwfilterLookupByName, NO_NWFILTER)
+        """Raise NotFoundError if a network filter does not exist."""
+        self._check_exists("network filter", name)
 
     def assume(self, problem: KvmError) -> None:
         """Raise an error. In check mode, add a warning instead, because an earlier task may solve the problem."""
@@ -286,8 +286,9 @@ class PlanContext:
             host.assume(ValidationError(f"{what}: {problem}; run kvm_security_group on this host."))
         return plan_filter(host, combination(groups))
 
-    def _check_exists(self, object_type: str, name: str, lookup: Callable[[str], Any], error_code: int) -> None:
-        if self._host.cached(f"{object_type} {name}", lambda: _is_missing(lookup, name, error_code)):
+    def _check_exists(self, object_type: str, name: str) -> None:
+        host = self._host
+        if host.cached(f"{object_type} {name}", lambda: is_missing(host, object_type, name, host.warnings)):
             message = f"The {object_type} '{name}' does not exist on {self._host.uri}; create it, or correct the name."
             self._host.assume(NotFoundError(message))
 
@@ -343,15 +344,6 @@ class PlanContext:
             (nic, domain.findtext("name")) for domain in self._domains() for nic in domain.iterfind("devices/interface")
         )
         return {mac_of(nic): name for nic, name in nics}
-
-
-def _is_missing(lookup: Callable[[str], Any], name: str, error_code: int) -> bool:
-    """Return whether a lookup fails with this error code. Other errors, such as missing support, are ignored."""
-    try:
-        lookup(name)
-    except libvirt.libvirtError as error:
-        return bool(error.get_error_code() == error_code)
-    return False
 
 
 def _without_host_devices(xml: str) -> str:

@@ -335,6 +335,7 @@ def test_merge_waits_until_a_vm_with_a_memory_snapshot_is_resumed(marked):
     marked.domain.suspend()
     marked.snapshot("s1", memory=True)
     assert "resume the VM first" in marked.run("kvm_snapshot", vm=marked.name, name="s2", memory=True)["msg"]
+    assert "resume the VM first" in marked.run("kvm_vm", name=marked.name, state="saved")["msg"]
     assert "after it was resumed" in marked.snapshot("s1", "absent")
     marked.domain.resume()
     marked.snapshot("s1", "absent")

@@ -17,7 +17,7 @@ def _cannot_migrate(world, vm):
     # The destination may have a volume of the same name.
     has_namesake = vm.name in world.with_kept_volumes
     # QEMU cannot migrate a paused VM twice.
-    is_inactive = vm.power == "saved" or (vm.power == "paused" and vm.name in world.migrated)
+    is_inactive = vm.power == "saved" or vm.may_be_inactive or (vm.power == "paused" and vm.name in world.migrated)
     unsupported = is_inactive or not vm.persistent or world.is_lent(vm) or has_namesake or has_overlay
     return unsupported or (has_local_files and (vm.snapshots or vm.encrypted or vm.pending))
 

@@ -40,8 +40,7 @@ def create_snapshot(world):
     internal, memory = world.pick.chance(0.15), world.pick.chance(0.2) and vm.active
     external = next((snapshot.external for snapshot in vm.snapshots.values()), not internal)
     options = {"vm": vm.name, "name": name, "external": external, "memory": memory}
-    # QEMU may still be in the state after an earlier snapshot with memory.
-    is_saved = memory and vm.power == "paused" and vm.has_sent_memory
+    is_saved = (memory or not external) and vm.may_be_inactive
     if world.task(vm.host, "kvm_snapshot", options, is_saved or _cannot_create(world, vm, external)):
         vm.has_sent_memory |= memory and vm.power == "paused"
         vm.add_snapshot(name, memory or (vm.active and not external), external)

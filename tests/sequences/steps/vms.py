@@ -51,7 +51,7 @@ def set_power(world):
     vm = world.vm(transient=True)
     states = ["running", "stopped", "restarted"] if world.pick.chance(0.7) else ["paused", "saved"]
     state = world.pick.one(state for state in states if state != vm.power)
-    cannot_save = state == "saved" and (vm.power == "stopped" or world.is_stateless(vm))
+    cannot_save = state == "saved" and (vm.power == "stopped" or world.is_stateless(vm) or vm.may_be_inactive)
     ends_transient = not vm.persistent and state in ("stopped", "restarted", "saved")
     if (vm.power, state) == ("saved", "restarted"):
         world.fault = None  # The first run resumes the VM. A second one would restart it.

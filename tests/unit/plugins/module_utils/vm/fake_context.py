@@ -164,6 +164,9 @@ class FakePlanContext(PlanContext):
     def follows_balloon(self, vm: str) -> bool:
         return self.balloon_driver
 
+    def has_inactive_images(self, vm: str) -> bool:
+        return False
+
     def image_of(self, image: Any) -> str:
         if isinstance(image, str):
             return image
