@@ -90,6 +90,7 @@ class SetMetadata(Change):
     before: Any
     value: Any
     note: str = ""
+    live: bool = True
 
     @property
     def summary(self) -> str:
@@ -103,7 +104,7 @@ class SetMetadata(Change):
     def apply(self, host: Hypervisor) -> None:
         # The configuration is written last. The next run compares it, and so completes an interrupted run.
         domain = require_domain(host, self.vm)
-        live, config = [LIVE] if domain.isActive() else [], [CONFIG] if domain.isPersistent() else []
+        live, config = [LIVE] if self.live and domain.isActive() else [], [CONFIG] if domain.isPersistent() else []
         write_metadata(domain, {self.name: self.value}, *live, *config)
 
 

@@ -197,9 +197,11 @@ def _create_volumes(state: VmState, prepared: PreparedUpdate) -> list[Change]:
     """Return the changes that create new volumes.
 
     The volumes are first listed in the journal. The configuration to which they are attached no longer lists them.
+    The running VM would keep them until it stops, so it does not get them.
     """
     volumes = [disk.volume_ref for disk in prepared.new_volumes]
     if not volumes:
         return prepared.changes
     note = f"record new volumes: {', '.join(volumes)}"
-    return [SetMetadata(state.name, "journal", None, _journal(state, volumes)["journal"], note), *prepared.changes]
+    entries = _journal(state, volumes)["journal"]
+    return [SetMetadata(state.name, "journal", None, entries, note, live=False), *prepared.changes]

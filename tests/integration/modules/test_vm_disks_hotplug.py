@@ -43,6 +43,14 @@ def test_hotplug_scsi_disk_and_controller(vm: Vm) -> None:
     ]
 
 
+def test_unplugged_disk_can_be_deleted_while_the_vm_runs(vm):
+    vm.ensure(**BARE, disks=[], state="paused")
+    vm.ensure(disks=[{"name": "a", "size": "1MiB", "bus": "scsi"}])
+    vm.ensure(disks=[])
+    result = vm.modules(vm.host, "kvm_volume", pool="default", name=f"{vm.name}-a.qcow2", state="absent")
+    assert (result["failed"], result["changed"]) == (False, True), result
+
+
 def test_disk_that_the_guest_does_not_release(vm: Vm) -> None:
     disks = [{"size": "1MiB"}, {"name": "data", "size": "1MiB"}]
     vm.ensure(**BARE, state="running", disks=disks)
