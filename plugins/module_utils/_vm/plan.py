@@ -22,8 +22,7 @@ from .spec import VmSpec
 from .state import VmState, read_domain
 
 if TYPE_CHECKING:
-    from .monitor import PAUSED_SINCE_SAVE
-from .plan_context import PlanContext
+    from .plan_context import PlanContext
 
 
 class VmPlan(Plan):
@@ -177,6 +176,7 @@ def _check_interruption(state: VmState, plan: Plan, context: PlanContext) -> Non
     if not plan.changes or state.live is None:
         return
     from . import power
+    from .monitor import PAUSED_SINCE_SAVE
 
     saves = any(isinstance(change, power.Save) for change in plan.changes)
     if saves and context.has_inactive_images(state.name):
