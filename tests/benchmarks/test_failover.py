@@ -12,6 +12,7 @@ import os
 import statistics
 import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -30,7 +31,9 @@ PHASES = {
     "answered": "guest agent answers",
     "returned": "host is back",
 }
-GOALS = {"fast": {"started": 6, "answered": 10}, "cautious": {"started": 12}}
+GOALS = {"fast": {"started": 6}, "cautious": {"started": 12}}
+# The time from QEMU to the guest agent is an emulated boot, so its goal is a ratio to a plain start.
+BOOT_RATIO = 1.2
 DRILL = {"phase": "run", "failure": "power", "force": True, "timeout": 180}
 # A real server does not take CPU time from the others while it boots. This delay replaces its firmware.
 FIRMWARE = """mkdir -p /etc/systemd/system-generators; cd /etc/systemd/system-generators
@@ -73,6 +76,16 @@ def cluster(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Clus
         lab.disconnect(host)
 
 
+def plain_start(cluster, host):
+    """Return the seconds from QEMU to the guest agents, if the guests of a host start without the cluster."""
+    script = Path(__file__).with_name("plain_start.py").read_text()
+    cluster.shell(host, "crm_attribute --name maintenance-mode --update true; crm_resource --wait")
+    seconds = cluster.lab.exec(host, "python3", "-", *(name for name in HOMES if HOMES[name] == host), stdin=script)
+    cluster.shell(host, "crm_attribute --name maintenance-mode --delete")
+    cluster.wait_until_healthy()
+    return float(seconds)
+
+
 def fail_over(cluster: Cluster, host: str) -> dict[str, float]:
     """Return the seconds of each phase for the slower guest. Check the host that returns, and give it its VMs back."""
     others = {name: found for name, found in cluster.processes().items() if HOMES[name] != host}
@@ -96,11 +109,12 @@ def fail_over(cluster: Cluster, host: str) -> dict[str, float]:
 def test_failover(cluster: Cluster, table: Table, profile: str, capsys: pytest.CaptureFixture[str]) -> None:
     cluster.play("ha", {"kvm_ha_profile": profile})
     cluster.wait_until_healthy()
-    runs = []
+    runs, plain = [], []
     for number in range(RUNS):
         # The coordinator is the oldest host, so a fixed order would always cause an election.
         coordinator = cluster.status().find("summary/current_dc").get("name")
         host = [coordinator, *sorted(set(cluster.hosts) - {coordinator})][number % 3]
+        plain.append(plain_start(cluster, host))
         runs.append(fail_over(cluster, host))
         times = ", ".join(f"{text} {runs[-1][phase]:.1f} s" for phase, text in PHASES.items())
         with capsys.disabled():
@@ -110,4 +124,8 @@ def test_failover(cluster: Cluster, table: Table, profile: str, capsys: pytest.C
     for phase, text in PHASES.items():
         seconds = [run[phase] for run in runs]
         table.add(f"failover, {profile}: {text}", medians[phase], f"{min(seconds)} to {max(seconds)} s in {RUNS} runs")
+    boot = statistics.median(run["answered"] - run["started"] for run in runs)
+    ratio = boot / statistics.median(plain)
+    table.add(f"failover, {profile}: from QEMU to the guest agent", boot, f"{ratio:.2f} times a plain start")
+    assert ratio <= BOOT_RATIO
     assert {phase: medians[phase] for phase, goal in GOALS[profile].items() if medians[phase] > goal} == {}
