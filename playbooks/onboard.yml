@@ -17,6 +17,7 @@
         host_onboarding_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
         host_onboarding_profile: "{{ kvm_host_profile | default('standard') }}"
         host_onboarding_extra_packages: "{{ kvm_extra_packages | default([]) }}"
+        host_onboarding_pools: "{{ kvm_pools | default([]) }}"
         host_onboarding_allow_emulation: "{{ kvm_allow_emulation | default(false) }}"
         host_onboarding_skip_checks: "{{ kvm_skip_checks | default([]) }}"
         host_onboarding_settings: "{{ kvm_libvirt_settings | default({}) }}"

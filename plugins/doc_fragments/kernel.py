@@ -11,6 +11,13 @@ class ModuleDocFragment:
 
     DOCUMENTATION = r"""
 options:
+  pools:
+    description:
+      - Storage pools of the host, with the options of M(kvmops.datacenter.kvm_pool). They are not created.
+      - They determine the packages that the host needs, and in the RHEL family the SELinux booleans that are turned on.
+    type: list
+    elements: dict
+    default: []
   kernel:
     description: Desired settings of the kernel. Settings that are not set are not managed.
     type: dict

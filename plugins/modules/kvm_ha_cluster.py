@@ -132,6 +132,11 @@ options:
     type: list
     elements: dict
     default: []
+  fence_agents:
+    description: Names of the fence agents that the cluster uses. The phase V(inspect) returns their missing packages.
+    type: list
+    elements: str
+    default: []
   fence_devices:
     description: Fence devices of all O(hosts). Used with O(phase=check) and O(phase=resources).
     type: list

@@ -39,6 +39,16 @@ options:
       virtlogd:
         description: Rotation of the logs of VMs, with C(max_size) in bytes, C(max_backups), and C(max_age_days).
         type: dict
+  lock_directory:
+    description:
+      - Turn on the lock manager C(virtlockd), with its locks in this directory. All hosts must share it.
+      - In the RHEL family, an SELinux module allows the locks on NFS, CIFS, or GlusterFS.
+    type: path
+  enable_units:
+    description: If V(false), the units of libvirt stay enabled or disabled as they are, except the sockets
+      of C(virtlogd) and C(virtlockd).
+    type: bool
+    default: true
   tls_clients:
     description:
       - Inventory names of the hosts that can connect with C(qemu+tls://). An empty list closes the TLS socket.

@@ -69,8 +69,8 @@ options:
     description: Checks to skip. The check V(time) shows only a warning.
     type: list
     elements: str
-    choices: [version, virtualization, iommu, kernel, memory, disk, time, names, packages, manager, certificates, ports,
-              clock, mtu, hostname]
+    choices: [version, virtualization, iommu, kernel, memory, disk, time, names, packages, pools, manager, certificates,
+              ports, clock, mtu, hostname]
     default: []
 seealso:
   - module: kvmops.datacenter.kvm_host

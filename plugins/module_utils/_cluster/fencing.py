@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 import shlex
 import tempfile
@@ -19,6 +18,7 @@ from .._core.text import HIDDEN
 from .._core.xml import parse_xml
 from .._ha.cib import read_cib
 from .layout import Layout, refuse
+from .report import AGENTS, has_agent
 
 Device = Mapping[str, Any]
 # The IDs of the devices of the collection begin with this. Other devices are never changed.
@@ -100,8 +100,8 @@ def other_devices(host: Hypervisor, node: str) -> list[str]:
 
 def call_agent(host: Hypervisor, device: Device, node: str, timeout: float, action: str = "") -> str:
     """Return why an action or the test fails, or "". The agent reads its parameters from stdin, as with Pacemaker."""
-    program = f"/usr/sbin/{device['agent']}"
-    if not os.path.exists(program):
+    program = f"{AGENTS}/{device['agent']}"
+    if not has_agent(device["agent"]):
         return "the agent is not installed"
     metadata = parse_xml(host.run([program, "-o", "metadata"]).encode())
     known = metadata.xpath("parameters/parameter/@name")
@@ -149,6 +149,9 @@ def fencing_problems(layout: Layout) -> tuple[list[str], list[str]]:
         if r["error"]
     ]
     refuse(devices if any(result.get("is_wrong") for result in results) else [])
+    lacking = ", ".join(name for name, report in layout.members.items() if report.get("lacks_sbd_agent"))
+    if lacking:
+        refuse([f"sbd cannot fence hosts, because {lacking} has no fence_sbd; install the package fence-agents-sbd."])
     unprotected = ", ".join(name for name in layout.members if name not in protected and not layout.settings["sbd"])
     message = (
         f"Without working fencing, the VMs of {unprotected} cannot be restarted safely; set kvm_ha_fence_devices for "

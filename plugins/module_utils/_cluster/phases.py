@@ -22,7 +22,7 @@ from .fencing import fencing_problems, probe_devices, validate_device, validate_
 from .layout import Layout, compute_layout, refuse
 from .node import needs_key, plan_configuration, plan_leave, plan_start
 from .quorum_device import PORT, plan_step, result_of_step
-from .report import Report, package_facts, read_key, read_nodes, read_report
+from .report import Report, has_agent, package_facts, read_key, read_nodes, read_report
 from .resources import EMPTY_CIB, fencing_warnings, plan_resources
 from .sbd import check_watchdog, plan_host_watchdog, require_headers, require_slots
 
@@ -83,6 +83,8 @@ def _validate(params: Params) -> None:
 
 def _inspect(host: Hypervisor, params: Params, dry_run: bool, warnings: list[str]) -> dict[str, Any]:
     report = read_report(host, params)
+    if report["missing_packages"] and report["repositories"]:
+        warnings.append(f"The packages come from {report['repositories'][0]}; enable this repository to get updates.")
     if dry_run and not report["config"]:
         warnings += [
             f"{text} Check mode continues, because an earlier play may correct this." for text in report["problems"]
@@ -111,6 +113,7 @@ def _check(host: Hypervisor, params: Params, layout: Layout, report: Report) -> 
     return {
         "needs_certificate": uses_device and not report["has_certificate"],
         "fence_tests": list(probe_devices(host, layout, report["name"], params["fence_devices"])),
+        "lacks_sbd_agent": bool(layout.settings["sbd_disks"]) and not has_agent("fence_sbd"),
         "leader": params["hosts"].index(layout.leader),
         "needs_key": any(needs_key(layout, member) for member in layout.members.values()),
     }

@@ -25,7 +25,7 @@ from .._ha.definition import read_vms
 from .._ha.member import Member
 from .._host_check.context import read_packages
 from .._libvirt.cluster_records import MEMBER_FILE
-from .._system.distributions import host_family
+from .._system.distributions import BASIC_FENCE_AGENTS, host_family, host_release
 from .._system.files import read_text
 from .._system.machine import memory
 from .._system.names import normalized, resolve, routes, validate_names
@@ -35,6 +35,7 @@ from .quorum_device import has_certificate, is_connected
 from .spec import cluster_options
 
 Report = Mapping[str, Any]
+AGENTS = "/usr/sbin"
 CIB_DIRECTORY = "/var/lib/pacemaker/cib"
 
 
@@ -66,8 +67,6 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
     if "key" in config.find("totem").values or config.find("totem").values.get("keyfile", KEY) != KEY:
         raise ValidationError(f"{name}: {CONFIG} sets 'key' or 'keyfile'; remove it, and store the key in {KEY}.")
     is_member, leaves = is_cluster(config), name in params["remove"]
-    groups = [] if leaves else ["ha", *(["quorum_client"] if params["quorum_device"] else [])]
-    groups += ["sbd"] if params["sbd"] and not leaves else []
     listed = [address for node in nodes_of(config).values() for address in links_of(node).values()]
     listed += filter(None, [quorum_address(config), params["quorum_device"]])
     report = {
@@ -83,7 +82,7 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
         "memory": memory("MemTotal") // MIB - params["reserved_memory"],
         "watchdog": params["watchdog"],
         "directory": _shared_directory(),
-        **package_facts(host, groups),
+        **package_facts(host, [] if leaves else _package_groups(params)),
         "config": config.text() if is_member else "",
         "cluster_name": cluster_name(config) if is_member else params["cluster_name"],
         **_saved_state(),
@@ -109,11 +108,30 @@ def _saved_state() -> dict[str, Any]:
     return {"properties": properties, "defined": defined}
 
 
+def _package_groups(params: Mapping[str, Any]) -> list[str]:
+    others = set(params["fence_agents"]) - set(BASIC_FENCE_AGENTS)
+    optional = {
+        "quorum_client": params["quorum_device"],
+        "sbd": params["sbd"],
+        "other_fence_agents": not all(map(has_agent, others)),
+    }
+    return ["ha", *(group for group, is_required in optional.items() if is_required)]
+
+
+def has_agent(name: str) -> bool:
+    return os.path.exists(f"{AGENTS}/{name}")
+
+
 def package_facts(host: Hypervisor, groups: list[str]) -> dict[str, Any]:
     """Return what the role needs to install groups of packages."""
     family = host_family()
     missing = set(family.packages(groups)) - read_packages(host, family)[0]
-    return {"package_manager": family.package_manager, "missing_packages": sorted(missing)}
+    repositories = [name for name in [host_release().ha_repository] if name]
+    return {
+        "package_manager": family.package_manager,
+        "missing_packages": sorted(missing),
+        "repositories": repositories,
+    }
 
 
 def _default_address(params: Mapping[str, Any]) -> str:

@@ -51,6 +51,7 @@ def module_options() -> dict[str, Any]:
         "name": {"type": "str", "required": True},
         **cluster_options(),
         "addresses": {"type": "list", "elements": "str", "default": []},
+        "fence_agents": {"type": "list", "elements": "str", "default": []},
         "watchdog": {"type": "str", "default": "auto"},
         "host_address": {"type": "str"},
         "peer_uri": {"type": "str"},

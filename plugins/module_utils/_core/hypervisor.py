@@ -48,6 +48,7 @@ _ERRORS: dict[int, tuple[type[KvmError], str]] = {
 }
 
 _QEMU_ENDED = "the VM's QEMU process has ended; see its log in /var/log/libvirt/qemu"
+_NO_SPICE = "QEMU has no SPICE; install the package qemu-system-modules-spice (Debian, Ubuntu), or use VNC and virtio"
 
 # Parts of libvirt's message that identify the cause better than the error code.
 _CAUSES: tuple[tuple[str, type[KvmError], str], ...] = (
@@ -56,6 +57,8 @@ _CAUSES: tuple[tuple[str, type[KvmError], str], ...] = (
         ValidationError,
         "the volume group does not exist; create it, or correct its name",
     ),
+    ("spice graphics are not supported", ValidationError, _NO_SPICE),
+    ("does not support video model 'qxl'", ValidationError, _NO_SPICE),
     ("annot allocate memory", KvmError, "the host does not have enough free memory"),
     ("failed to set MSR", KvmError, "the guest cannot run with KVM on this host; set domain_type to qemu"),
     (

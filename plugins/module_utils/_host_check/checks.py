@@ -16,9 +16,10 @@ from collections.abc import Iterator
 from .._core.errors import ValidationError
 from .._core.units import GIB, MIB
 from .._host_setup.kernel import validate_kernel
+from .._host_setup.pools import pool_group
 from .._host_trust.certificates import ownership_problems
 from .._system.commands import JOURNAL, interrupted_operations
-from .._system.distributions import COCKPIT_PORT, EXPORTER_PORTS, SUPPORTED, TLS_PORT
+from .._system.distributions import COCKPIT_PORT, EXPORTER_PORTS, SUPPORTED, TLS_PORT, is_older
 from .._system.files import read_text
 from .._system.machine import is_container, memory
 from .._system.names import is_loopback, port_range, resolve, routes
@@ -98,6 +99,15 @@ def _packages(context: Context) -> Iterator[str]:
         yield f"These packages are partly installed: {', '.join(context.broken_packages)}; run '{repair}'."
 
 
+def _pools(context: Context) -> Iterator[str]:
+    family = context.release.family
+    for pool in context.params["pools"]:
+        group = pool_group(pool)
+        if family and group and group not in family.groups:
+            problem = f"libvirt of {context.release.name} has no pools of type {pool['type']}"
+            yield f"Pool '{pool.get('name')}': {problem}; use the type netfs, iscsi, or logical."
+
+
 def _manager(_context: Context) -> Iterator[str]:
     paths = [path for directory in ("/etc", "/run") for path in glob.glob(f"{directory}/libvirt/qemu/*.xml")]
     definitions = {os.path.basename(path).removesuffix(".xml"): read_text(path) for path in sorted(paths)}
@@ -111,12 +121,6 @@ def _manager(_context: Context) -> Iterator[str]:
 def _certificates(context: Context) -> Iterator[str]:
     if context.params["certificates"]:
         yield from ownership_problems(context.host)
-
-
-def is_older(version: str, oldest: str) -> bool:
-    """Compare the numbers that both versions have. CentOS Stream 9 is not older than 9.2."""
-    numbers, limit = ([int(number) for number in re.findall(r"\d+", text)] for text in (version, oldest))
-    return numbers < limit[: len(numbers)]
 
 
 def _version(context: Context) -> Iterator[str]:
@@ -166,6 +170,7 @@ CHECKS = {
     "time": _time,
     "names": _names,
     "packages": _packages,
+    "pools": _pools,
     "manager": _manager,
     "certificates": _certificates,
     "ports": _ports,

@@ -10,6 +10,7 @@ from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.hypervisor import Hypervisor
+from .._host_setup.pools import pool_group
 from .._system.distributions import PROFILES, Family, Release, host_release
 
 
@@ -45,6 +46,7 @@ def package_groups(family: Family, params: Mapping[str, Any]) -> list[str]:
         "ksm": kernel.get("ksm"),
         "tuned": kernel.get("tuned_profile"),
     }
+    optional.update({group: group in family.groups for group in map(pool_group, params["pools"])})
     return [*PROFILES[params["profile"]], *(group for group, is_required in optional.items() if is_required)]
 
 

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._core.hypervisor import Hypervisor
-from .._host_setup.spec import kernel_option
+from .._host_setup.spec import shared_options
 from .._libvirt.maintenance import HOOK, MAINTENANCE, parse_maintenance
 from .._system.commands import interrupted_operations
 from .._system.distributions import PROFILES
@@ -38,7 +38,7 @@ def check_options() -> dict[str, Any]:
         "migration_ports": {"type": "str", "default": ""},
         "management_addresses": {"type": "list", "elements": "str", "default": []},
         "skip": {"type": "list", "elements": "str", "choices": [*CHECKS, *COMPARISONS], "default": []},
-        **kernel_option(),
+        **shared_options(),
     }
 
 

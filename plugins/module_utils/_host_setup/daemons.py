@@ -30,10 +30,12 @@ from .._system.commands import (
 )
 from .._system.files import read_text
 from .._system.settings import WriteSettings, changed_settings, libvirt_value, setting
+from .disk_locks import runs_with_older_settings, with_locks
 
 DIRECTORY = "/etc/libvirt"
 # The Augeas lenses of libvirt list all settings of the installed version.
 LENSES = "/usr/share/augeas/lenses"
+_LENS_NAMES = {"qemu": "libvirtd_qemu", "qemu-lockd": "libvirt_lockd"}
 _DRIVERS = ("network", "nodedev", "nwfilter", "secret", "storage", "interface")
 # With modular daemons, these settings of libvirtd belong to virtproxyd. Source: https://libvirt.org/daemons.html
 _PROXY_SETTING = re.compile(r"(tls|tcp|listen)_\w+|auth_t(cp|ls)|(key|cert|ca|crl)_file")
@@ -143,25 +145,29 @@ def plan_daemons(host: Hypervisor, params: Mapping[str, Any], mounts: Sequence[C
     sockets = [f"{name}{suffix}.socket" for name in names for suffix in ("", "-ro", "-admin")] + [tls] * bool(clients)
     # The service is enabled for VMs with autostart. It ends by itself while it is idle.
     service, *units = read_units(host, f"{daemons.qemu}.service", *sockets)
+    if not params["enable_units"]:
+        units = [unit for unit in units if unit.is_active]
     require_unmasked([service, *units])
-    files = [file for name, values in _by_file(daemons, settings, clients).items() for file in _changed(name, values)]
-    changes = [
-        *mounts,
-        *files,
-        *systemctl("enable", [unit.name for unit in (service, *units) if not unit.is_enabled]),
-        *(plan_stopped(host, tls) if clients == [] else ()),
-    ]
-    yield from _plan_helpers(host, daemons, settings.get("virtlogd") or {})
+    wanted = with_locks(_by_file(daemons, settings, clients), params["lock_directory"])
+    files = [file for name, values in wanted.items() for file in _changed(name, values)]
+    disabled = [unit.name for unit in (service, *units) if params["enable_units"] and not unit.is_enabled]
+    changes = [*mounts, *files, *systemctl("enable", disabled), *(plan_stopped(host, tls) if clients == [] else ())]
+    drivers = daemons.drivers if params["enable_units"] else ()
+    yield from _plan_helpers(host, drivers, settings.get("virtlogd") or {})
     # systemd also closes sockets that are not managed if their service fails.
     others = read_units(host, f"{daemons.proxy}-tcp.socket", *([tls] if clients is None else []))
-    sockets += [unit.name for unit in others if unit.is_active]
-    restart = RestartLibvirt([f"{name}.service" for name in names], sockets, files, params["timeout"])
-    yield from activated("libvirt", changes, restart, always=not all(unit.is_active for unit in units))
+    sockets = [unit.name for unit in (*units, *(unit for unit in others if unit.is_active))]
+    services = [f"{name}.service" for name in (names if params["enable_units"] else [daemons.qemu])]
+    is_outdated = bool(params["lock_directory"]) and runs_with_older_settings(
+        daemons.qemu, f"{DIRECTORY}/qemu.conf", f"{DIRECTORY}/qemu-lockd.conf"
+    )
+    restart = RestartLibvirt(services, sockets, files, params["timeout"])
+    yield from activated("libvirt", changes, restart, always=is_outdated or not all(unit.is_active for unit in units))
 
 
-def _plan_helpers(host: Hypervisor, daemons: Daemons, log_settings: Mapping[str, Any]) -> Iterator[Change]:
+def _plan_helpers(host: Hypervisor, drivers: Sequence[str], log_settings: Mapping[str, Any]) -> Iterator[Change]:
     """Yield the changes of the other daemons. virtlogd and virtlockd must never be restarted while VMs run."""
-    sockets = read_units(host, *(f"{name}.socket" for name in ("virtlogd", "virtlockd", *daemons.drivers)))
+    sockets = read_units(host, *(f"{name}.socket" for name in ("virtlogd", "virtlockd", *drivers)))
     yield from plan_started(host, *(unit.name for unit in sockets if unit.exists and not unit.is_masked))
     for name, value in log_settings.items():
         # virtlogd ends if it cannot read a value, and running VMs would lose their logs.
@@ -201,7 +207,7 @@ def _other_clients(daemons: Daemons) -> list[str]:
 
 def _changed(file: str, values: Mapping[str, Any]) -> list[WriteSettings]:
     """Return the change of a file. Unknown names are rejected, because libvirt ignores them."""
-    path, lens = f"{DIRECTORY}/{file}.conf", f"{LENSES}/{'libvirtd_qemu' if file == 'qemu' else file}.aug"
+    path, lens = f"{DIRECTORY}/{file}.conf", f"{LENSES}/{_LENS_NAMES.get(file, file)}.aug"
     known = re.findall(r'_entry "(\w+)"', read_text(lens)) + re.findall(r"^#?(\w+) *=", read_text(path), re.MULTILINE)
     for name in values:
         if name not in known:

@@ -8,8 +8,8 @@ from __future__ import annotations
 from typing import Any
 
 
-def kernel_option() -> dict[str, Any]:
-    """Return the option `kernel`, which kvm_host_check also has."""
+def shared_options() -> dict[str, Any]:
+    """Return the options that kvm_host_check also has."""
     hugepages = {"size": {"type": "str", "required": True}, "pages": {"type": "int", "required": True}}
     options = {
         "hugepages": {"type": "list", "elements": "dict", "options": hugepages},
@@ -23,7 +23,10 @@ def kernel_option() -> dict[str, Any]:
         "tuned_profile": {"type": "str"},
         "cpu_governor": {"type": "str"},
     }
-    return {"kernel": {"type": "dict", "options": options}}
+    return {
+        "kernel": {"type": "dict", "options": options},
+        "pools": {"type": "list", "elements": "dict", "default": []},
+    }
 
 
 def host_options() -> dict[str, Any]:
@@ -43,10 +46,12 @@ def host_options() -> dict[str, Any]:
     }
     return {
         "settings": {"type": "dict", "options": {name: {"type": "dict"} for name in ("libvirtd", "qemu", "virtlogd")}},
+        "lock_directory": {"type": "path"},
+        "enable_units": {"type": "bool", "default": True},
         "tls_clients": {"type": "list", "elements": "str"},
         "guest_shutdown": {"type": "dict", "options": guest_shutdown},
         "firewall": {"type": "dict", "options": firewall},
         "exporters": {"type": "bool"},
         "cockpit": {"type": "bool"},
-        **kernel_option(),
+        **shared_options(),
     }

@@ -11,6 +11,7 @@ from .._core.hypervisor import Hypervisor
 from .._core.plan import Plan, Resource
 from .._storage.state import refresh
 from .._storage.users import pool_in_use_by, pool_referrers
+from .backends import require_backend
 from .plan import definition_changes, plan_pool
 from .spec import PoolSpec
 from .state import PoolState, other_pools, pool_facts, read_pool
@@ -23,6 +24,8 @@ def _plan(host: Hypervisor, spec: PoolSpec) -> Plan:
         refresh(pool)
         host.refreshed.add(spec.name)
     current = read_pool(host, spec.name)
+    if current is None and spec.state != "absent":
+        require_backend(host, spec.name, spec.new_type.name)
     return plan_pool(spec, current, other_pools(host, spec.name), _users(host, spec, current))
 
 

@@ -54,7 +54,7 @@ def plan_host(host: Hypervisor) -> list[Change]:
     missing = [name for name in ("ebtables", "iptables", "ip6tables") if not shutil.which(name, path=_PATH)]
     load = [] if os.path.exists(f"/proc/sys/{SYSCTLS[0]}") else [["modprobe", "br_netfilter"]]
     if load and host.run_unchecked([*load[0], "--dry-run"])[0]:
-        missing.append("the kernel module br_netfilter")
+        missing.append(f"the kernel module br_netfilter (in RHEL 10, kernel-modules-extra-{os.uname().release})")
     if missing:
         raise ValidationError(f"Security groups require {', '.join(missing)}; install the packages on this host.")
     files = [

@@ -65,6 +65,11 @@ def _unescaped(text: str) -> str:
     return _ESCAPED.sub(lambda match: chr(int(match[1], 8)), text)
 
 
+def mount_of(path: str, mounts: Sequence[Mount]) -> Mount | None:
+    """Return the mount that contains a path without links."""
+    return next((mount for mount in mounts if f"{path}/".startswith(f"{mount.point.rstrip('/')}/")), None)
+
+
 def shared_name(path: str, mounts: Sequence[Mount]) -> str:
     """Return the name of an image on shared storage, which is the same on all hosts, or "" for a local image."""
     if not path.startswith("/") or _LUN.search(path):
@@ -72,7 +77,7 @@ def shared_name(path: str, mounts: Sequence[Mount]) -> str:
     path = os.path.realpath(path)
     if path.startswith("/dev/"):
         return _device_name(path)
-    mount = next((mount for mount in mounts if f"{path}/".startswith(f"{mount.point.rstrip('/')}/")), None)
+    mount = mount_of(path, mounts)
     if mount is None or mount.type in _LOCAL:
         return ""
     storage = _STORAGE.get(mount.type, mount.type)

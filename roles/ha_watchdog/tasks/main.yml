@@ -31,6 +31,7 @@
     placement: "{{ ha_watchdog_placement }}"
     maintenance: "{{ ha_watchdog_maintenance | default(omit) }}"
     addresses: "{{ ha_watchdog_addresses }}"
+    fence_agents: "{{ __ha_watchdog_all_devices | map(attribute='agent', default='') | select | unique }}"
     reserved_memory: "{{ ha_watchdog_reserved_memory }}"
     uri: "{{ ha_watchdog_uri | default(omit) }}"
   register: __ha_watchdog_inspected

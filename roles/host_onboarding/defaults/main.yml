@@ -2,6 +2,7 @@
 host_onboarding_hosts: "{{ ansible_play_hosts_all }}"
 host_onboarding_profile: standard
 host_onboarding_extra_packages: []
+host_onboarding_pools: []
 host_onboarding_allow_emulation: false
 host_onboarding_skip_checks: []
 host_onboarding_settings: {}

@@ -21,9 +21,14 @@ argument_specs:
         choices: [minimal, standard]
         default: standard
       host_onboarding_extra_packages:
-        description: Names of other packages to install, such as storage drivers.
+        description: Names of other packages to install.
         type: list
         elements: str
+        default: []
+      host_onboarding_pools:
+        description: Storage pools of the host. The role installs their packages, and prepares SELinux for them.
+        type: list
+        elements: dict
         default: []
       host_onboarding_allow_emulation:
         description: Accept hosts without KVM. Their VMs are emulated, and very slow.

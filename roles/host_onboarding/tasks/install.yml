@@ -1,5 +1,5 @@
 ---
-# Other roles use these tasks too. __host_onboarding_install has package_manager and missing_packages.
+# Other roles use these tasks too. __host_onboarding_install has package_manager, missing_packages, and perhaps repositories.
 - name: Show the packages to install
   ansible.builtin.debug:
     msg: install {{ __host_onboarding_install.missing_packages | join(', ') }}
@@ -21,6 +21,7 @@
 - name: Install the packages with dnf
   ansible.builtin.dnf:
     name: "{{ __host_onboarding_install.missing_packages }}"
+    enablerepo: "{{ __host_onboarding_install.repositories | default([]) }}"
     install_weak_deps: false
     lock_timeout: 600
   when: not ansible_check_mode and __host_onboarding_install.package_manager == 'dnf'

@@ -20,6 +20,7 @@
     cockpit: "{{ host_onboarding_cockpit | default(omit) }}"
     extra_packages: "{{ host_onboarding_extra_packages }}"
     kernel: "{{ host_onboarding_kernel }}"
+    pools: "{{ host_onboarding_pools }}"
     allow_emulation: "{{ host_onboarding_allow_emulation }}"
     certificates: "{{ host_onboarding_certificates }}"
     peers: "{{ __host_onboarding_peers }}"
@@ -69,6 +70,7 @@
         exporters: "{{ 'exporters' in __host_onboarding_facts.package_groups or host_onboarding_exporters | default(omit) }}"
         cockpit: "{{ host_onboarding_cockpit | default(omit) }}"
         kernel: "{{ host_onboarding_kernel }}"
+        pools: "{{ host_onboarding_pools }}"
         uri: "{{ host_onboarding_uri | default(omit) }}"
       register: host_onboarding_result
 

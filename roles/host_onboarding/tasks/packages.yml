@@ -19,11 +19,13 @@
     # Ubuntu would restart services, such as libvirt-guests.
     NEEDRESTART_SUSPEND: "1"
   block:
-    # The next run then accepts partly installed packages.
+    # The next run then accepts partly installed packages. The entry libvirt restarts it, which loads new drivers.
     - name: Add the installation to the journal
       ansible.builtin.command:
-        cmd: install -D --mode=644 /dev/null {{ __host_onboarding_journal }}/packages
-        creates: "{{ __host_onboarding_journal }}/packages"
+        cmd: install -D --mode=644 /dev/null {{ __host_onboarding_journal }}/{{ item }}
+        creates: "{{ __host_onboarding_journal }}/{{ item }}"
+      loop: [packages, libvirt]
+      when: item == 'packages' or __host_onboarding_facts.missing_packages | select('match', 'libvirt-daemon-') | length > 0
 
     - name: Complete an interrupted installation
       when: __host_onboarding_facts.package_manager == 'apt' and 'packages' in __host_onboarding_facts.interrupted

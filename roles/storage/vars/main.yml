@@ -31,7 +31,3 @@ __storage_lock_directory: >-
       and pool.target | default('') and pool.type | default('dir') in ['dir', 'fs', 'netfs'] -%}
   {{ pool.target }}/disk-locks
   {%- endfor -%}
-__storage_lock_settings:
-  - {file: qemu-lockd.conf, name: auto_disk_leases, value: "1"}
-  - {file: qemu-lockd.conf, name: file_lockspace_dir, value: '"{{ __storage_lock_directory }}"'}
-  - {file: qemu.conf, name: lock_manager, value: '"lockd"'}

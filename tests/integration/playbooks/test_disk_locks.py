@@ -89,7 +89,7 @@ def hosts(lab: Lab) -> Iterator[None]:
     for host in HOSTS:
         remove_all(lab.libvirt(host), PREFIX)
         lab.disconnect(host)
-        restart = "systemctl restart virtlockd libvirtd"
+        restart = "rm -f /var/lib/kvmops-datacenter/journal/libvirt; systemctl restart virtlockd libvirtd"
         lab.exec(host, "sh", "-ec", f"cp -p {BACKUP}/* /etc/libvirt; rm -r {BACKUP}; {restart}")
     lab.exec("h1", "rm", "-rf", SHARED)
 
@@ -134,6 +134,22 @@ def test_device_is_locked_across_hosts(lab: Lab, lun: str) -> None:
     lab.exec("h1", "virsh", "destroy", vm)
     assert start_error(lab, "h2", vm) == ""
     assert not is_open_elsewhere(lab, "h2", lun)
+
+
+def test_libvirt_keeps_running_if_the_locks_cannot_work(lab):
+    before, plugin = settings(lab, "h1"), "/usr/lib/x86_64-linux-gnu/libvirt/lock-driver/lockd.so"
+    variables = {"kvm_pools": [POOL], "kvm_lock_pool": POOL["name"]}
+    lab.exec("h1", "mv", plugin, BACKUP + ".so")
+    try:
+        missing = play("storage", variables, "--limit=h1")
+        lab.exec("h1", "touch", plugin)
+        broken = play("storage", variables, "--limit=h1")
+    finally:
+        lab.exec("h1", "mv", BACKUP + ".so", plugin)
+    assert "install the package libvirt-daemon-plugin-lockd" in missing.output
+    assert "the previous ones were restored" in broken.output
+    assert (missing.code, broken.code, settings(lab, "h1")) == (2, 2, before)
+    assert POOL["name"] in lab.exec("h1", "virsh", "pool-list")
 
 
 def test_lock_moves_with_the_vm(lab: Lab, lun: str) -> None:

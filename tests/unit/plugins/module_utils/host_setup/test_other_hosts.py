@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_setup import daemons, kernel
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host_setup import daemons, disk_locks, kernel
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.distributions import FAMILIES
 
 RUNNING = "LoadState=loaded\nUnitFileState=enabled\nActiveState=active"
@@ -29,11 +29,12 @@ def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         Path(f"{name}.conf").write_text("#max_clients = 1\n#tls_allowed_dn_list = []\n#tls_no_sanity_certificate = 1\n")
 
 
-def daemon_plan(monolithic: str, modular: str) -> list[str]:
+def daemon_plan(monolithic: str, modular: str, **options: Any) -> list[str]:
     def systemctl_show(command: list[str]) -> tuple[int, str, str]:
         return 0, "\n\n".join(monolithic if unit.startswith("libvirtd") else modular for unit in command[3:]), ""
 
     params = {"settings": {"libvirtd": {"max_clients": 9}}, "tls_clients": ["h1"], "timeout": 1}
+    params = {**params, "lock_directory": None, "enable_units": True, **options}
     changes = daemons.plan_daemons(Hypervisor(None, "", systemctl_show), params)
     return [line["summary"] for line in Plan("h1", list(changes)).lines()]
 
@@ -63,6 +64,23 @@ def test_other_tls_clients_are_kept() -> None:
     with Path("libvirtd.conf").open("a") as file:
         file.write('tls_allowed_dn_list = ["CN=backup", # "CN=old"\n "O=kvmops.datacenter,CN=h2"]\n')
     assert 'to ["O=kvmops.datacenter,CN=h1", "CN=backup"] in' in str(daemon_plan(RUNNING, DISABLED))
+
+
+def test_disk_locks_leave_the_units_of_modular_daemons_alone(monkeypatch):
+    Path("qemu.conf").write_text('#lock_manager = "lockd"\n')
+    Path("qemu-lockd.conf").write_text("#auto_disk_leases = 0\n#file_lockspace_dir = 0\n")
+    options = {"settings": None, "tls_clients": None, "lock_directory": "/srv/locks", "enable_units": False}
+    monkeypatch.setattr(disk_locks, "PLUGINS", ["."])
+    with pytest.raises(ValidationError, match="libvirt-daemon-plugin-lockd"):
+        daemon_plan(MISSING, DISABLED, **options)
+    Path("lockd.so").touch()
+    assert daemon_plan(MISSING, DISABLED, **options) == [
+        "enable and start virtlogd.socket, virtlockd.socket",
+        'set lock_manager to "lockd" in ./qemu.conf',
+        "set auto_disk_leases to 1 in ./qemu-lockd.conf",
+        'set file_lockspace_dir to "/srv/locks" in ./qemu-lockd.conf',
+        "restart virtqemud.service (VMs keep running)",
+    ]
 
 
 def test_host_without_libvirt() -> None:

@@ -78,6 +78,13 @@ def test_sbd_is_the_last_level_of_fencing() -> None:
     assert "set a lower one" in next(sbd.sbd_problems(layout_of("abc"), [{**BMC, "level": 9}]))
 
 
+def test_host_without_the_agent_for_disks_is_not_protected():
+    layout = layout_of("abc", sbd_disks=DISKS)
+    members = {**layout.members, "b": {**layout.members["b"], "lacks_sbd_agent": True}}
+    with pytest.raises(ValidationError, match="b has no fence_sbd; install the package fence-agents-sbd"):
+        fencing.fencing_problems(replace(layout, members=members))
+
+
 @pytest.mark.parametrize(("options", "level"), [({"sbd": False}, None), ({"sbd_disks": DISKS}, "kvmops-fence-a-2")])
 def test_self_fencing_is_removed(options: dict[str, Any], level: str | None) -> None:
     plan = planned(layout_of("abc", **options), before=layout_of("abc"))
