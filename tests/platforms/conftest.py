@@ -1,0 +1,16 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Fixtures of the tests on hosts that only have what the collection installs. They replace the lab, and stop it."""
+
+import pytest
+
+from tests.integration.support.saved_modules import saved_archives
+from tests.onboarding.support import run_lab
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _session(tmp_path_factory):
+    with saved_archives(tmp_path_factory):
+        yield
+    run_lab("down")
