@@ -82,7 +82,7 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
         "memory": memory("MemTotal") // MIB - params["reserved_memory"],
         "watchdog": params["watchdog"],
         "directory": _shared_directory(),
-        **package_facts(host, [] if leaves else _package_groups(params)),
+        **package_facts(host, [] if leaves else package_groups(params)),
         "config": config.text() if is_member else "",
         "cluster_name": cluster_name(config) if is_member else params["cluster_name"],
         **_saved_state(),
@@ -108,7 +108,8 @@ def _saved_state() -> dict[str, Any]:
     return {"properties": properties, "defined": defined}
 
 
-def _package_groups(params: Mapping[str, Any]) -> list[str]:
+def package_groups(params: Mapping[str, Any]) -> list[str]:
+    """Return the groups of packages that a member needs."""
     others = set(params["fence_agents"]) - set(BASIC_FENCE_AGENTS)
     optional = {
         "quorum_client": params["quorum_device"],

@@ -5,14 +5,17 @@
 
 from __future__ import annotations
 
+import os
 from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.filter.option_errors import option_errors
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import remove_all
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.filters import combination
+from ansible_collections.kvmops.datacenter.plugins.module_utils._security_group import host
 from ansible_collections.kvmops.datacenter.plugins.module_utils._security_group.definition import (
     base_filter,
     group_filter,
@@ -84,3 +87,12 @@ def test_filters_are_valid() -> None:
 )
 def test_plan(current: Any, rules: Any, expected: list[str]) -> None:
     assert [line["summary"] for line in Plan("a", plan_rules(spec(rules), current)).lines()] == expected
+
+
+def test_missing_kernel_module_names_its_package(monkeypatch):
+    """The kernel of the lab has the module, so the host is a fake."""
+    monkeypatch.setattr(host, "require_system", lambda _host: None)
+    monkeypatch.setattr(host, "SYSCTLS", ["missing"])
+    with pytest.raises(ValidationError) as refusal:
+        host.plan_host(Hypervisor(None, "", lambda _command: (1, "", "Module br_netfilter not found")))
+    assert f"kernel-modules-extra-{os.uname().release}" in str(refusal.value)
