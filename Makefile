@@ -2,6 +2,7 @@
 SHELL := /bin/sh
 PYTHON ?= python3
 VENV := .venv/bin
+RELEASES ?= 13 12
 
 .DEFAULT_GOAL := help
 .PHONY: help demo test test-all lint sanity unit integration faults molecule onboarding networks ha bench soak test-vm-hosts lab-up lab-down docs build clean venv venv-demo
@@ -15,8 +16,8 @@ demo: venv-demo ## create a three-host datacenter on this machine (root)
 test: venv ## run the quick tier, as CI does, and stop the lab at the end (root)
 	@$(VENV)/python -m tools.run_tests --quick
 
-test-all: venv ## run all tests, also those on VM hosts, and stop the lab at the end (root)
-	@$(VENV)/python -m tools.run_tests
+test-all: venv ## run all tests on both releases, also those on VM hosts, and stop the lab at the end (root)
+	@for release in $(RELEASES); do KVMOPS_LAB_RELEASE=$$release $(VENV)/python -m tools.run_tests || exit; done
 
 lint: venv ## check format, style, types, and documentation
 	@$(VENV)/python -m tools.run_tests lint

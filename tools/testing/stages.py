@@ -174,6 +174,7 @@ STAGES: dict[str, Callable[[Runner], Counts]] = {
     "lab-reset": lab("reset"),
     "molecule": molecule,
     "onboarding": tests("tests/onboarding"),
+    "platforms": tests("tests/platforms"),
     "lab-lifecycle": tests("tests/lab_lifecycle"),
     "networks": lambda runner: pytest(runner, "tests/networks", KVMOPS_LAB_NAME=LABS[1]),
     "ha": ha,
@@ -193,7 +194,7 @@ WITHOUT_LAB = frozenset({"lint", "sanity", "unit"})
 EXCLUSIVE = frozenset({"benchmarks"})
 # These start and stop their own labs. Those that use the second lab run beside the others.
 OTHER_LAB = ("networks", "ha", "ha-slow")
-OWN_LAB = (*OTHER_LAB, "lab-lifecycle", "molecule", "onboarding")
+OWN_LAB = (*OTHER_LAB, "lab-lifecycle", "molecule", "onboarding", "platforms")
 # These wait for all other stages with a lab. Emulated hosts need both cores.
 LAST = ("vm-hosts", "coverage")
 # All other stages use the labs of the stage lab-up.
