@@ -136,6 +136,10 @@ class VmMetadata(Element):
     # Values of the option `metadata`.
     metadata = KeyValueMap(_q("metadata"), tag=_q("entry"), key="name", value="value", form="(?s).+")
     tags = TextList(_q("tags"), _q("tag"))
+    # Obsolete fingerprints of the cloud-init seed and the Ignition configuration. They are only removed, because they
+    # allow guessing of passwords by anyone with access to the domain XML.
+    seed = Text(f"{_q('seed')}/@fingerprint")
+    ignition = Text(f"{_q('ignition')}/@fingerprint")
     # cloud-init defaults of the template when the VM was created, as JSON, if the VM had no cloud_init option.
     cloud_init = Text(_q("cloud_init"))
     # See _vm/nics.py.

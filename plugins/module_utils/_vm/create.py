@@ -138,7 +138,7 @@ def _without_disks(domain_xml: Any, new_disks: Sequence[ProvisionedDisk]) -> Any
     for node in incomplete.findall("devices/disk"):
         remove_element(node)
     volumes = [disk.volume_ref for disk in new_disks]
-    edit_metadata(incomplete, {"journal": journal.with_volumes({}, journal.CREATE, volumes)})
+    edit_metadata(incomplete, {"seed": None, "journal": journal.with_volumes({}, journal.CREATE, volumes)})
     return incomplete
 
 

@@ -14,8 +14,9 @@ from .._core.fields import PropertyChange
 from .._core.plan import NEXT_BOOT, NOW, Change, Plan
 from .._core.xml import to_xml
 from .._domain_xml.desired_domain import DesiredDomain
-from .._domain_xml.devices.device import DeviceSpec
+from .._domain_xml.devices.device import SEED, SEED_TITLE, DeviceSpec
 from .._domain_xml.devices.disk import Disk, target_of
+from .._domain_xml.ignition import IGNITION, TITLE
 from .._domain_xml.metadata import edit_metadata, metadata_changes
 from .._domain_xml.properties.vcpus_memory import memory_of, without_balloon
 from . import journal
@@ -65,6 +66,7 @@ def plan_update(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) 
     reasons, restart_metadata = plan_pending_changes(state, [*edits, *prepared.rewritten_files])
     metadata = metadata_changes(state.config, spec.record)
     changes: list[Change] = [SetMetadata(spec.name, edit.field, edit.before, edit.value) for edit in metadata]
+    changes += _remove_obsolete_hashes(spec.name, state)
     changes += plan_traffic(spec.name, state.config, config, context) if "nics" in spec.devices else []
     changes += _set_fixed_addresses(spec, state, config, context)
     changes += (
@@ -127,6 +129,16 @@ def _plan_live(
         # The VM will be restarted, so live changes are not necessary.
         return plan_live(spec.name, desired, config, state.live, False, spec.timeout, machine)
     return plan
+
+
+def _remove_obsolete_hashes(vm: str, state: VmState) -> list[Change]:
+    """Return the changes that remove hashes of secret files, which earlier versions stored in the metadata."""
+    titles = {SEED: SEED_TITLE, IGNITION: TITLE}
+    return [
+        SetMetadata(vm, field, None, None, f"remove the hash of the {title} from the metadata")
+        for field, title in titles.items()
+        if state.persistent and state.record.get(field)
+    ]
 
 
 def _set_fixed_addresses(spec: VmSpec, state: VmState, config: Any, context: PlanContext) -> list[Change]:

@@ -85,7 +85,7 @@ def test_edit_metadata(
     assert ("libosinfo" in to_xml(tree)) == (FOREIGN in metadata)
 
 
-@pytest.mark.parametrize("key", ["project", "fleet", "owner"])
+@pytest.mark.parametrize("key", ["project", "fleet", "owner", "seed"])
 def test_an_empty_value_removes_the_element(key: str) -> None:
     tree = domain()
     edit_metadata(tree, {"tags": ["a"], key: "x"})

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -18,6 +19,7 @@ from tests.unit.plugins.module_utils.vm.fake_context import (
     FakePlanContext,
     domain,
     make_plan,
+    metadata,
     state,
     summaries,
     volume,
@@ -81,6 +83,15 @@ def test_warning_if_cloud_init_ignores_a_change(
     plan = make_plan(state(devices, power="running"), context_with_seed({}) if devices else FakePlanContext(), **params)
     assert plan.restart_required == reasons
     assert [warning in text for text in plan.warnings] == ([True] if warning else [])
+
+
+@pytest.mark.parametrize(("element", "title"), [("seed", "cloud-init seed"), ("ignition", "ignition configuration")])
+def test_hashes_of_earlier_versions_are_removed(element: str, title: str) -> None:
+    current = state(SEED, metadata(f"<k:{element} fingerprint='0123'/>"))
+    plan = make_plan(current, context_with_seed({}), cloud_init={})
+    assert summaries(plan) == [f"remove the hash of the {title} from the metadata"]
+    transient = replace(current, persistent=False)
+    assert summaries(make_plan(transient, context_with_seed({}), cloud_init={})) == []
 
 
 def test_domain_xml_does_not_depend_on_secrets() -> None:
