@@ -25,6 +25,10 @@ def _q(tag: str) -> str:
     return f"{{{NAMESPACE}}}{tag}"
 
 
+# Lists of volumes that earlier releases stored instead of the journal, and their operations in _vm/journal.py.
+_EARLIER_JOURNAL = {_q("unfinished"): "create", _q("pending"): "update", _q("moving"): "move"}
+
+
 class ExtraXmlEntry(Element):
     """An element that extra_xml added, and the XPath expression of its parents."""
 
@@ -160,13 +164,13 @@ class VmMetadata(Element):
 
 def read_metadata(domain: Any) -> dict[str, Any]:
     """Return the metadata in the domain XML. It is empty if the VM was never managed by this collection."""
-    node = _node(domain)
+    node = _current_node(domain)
     return {} if node is None else VmMetadata.read(node)
 
 
 def metadata_changes(domain: Any, desired: Mapping[str, Any]) -> list[PropertyChange]:
     """Return the changes that set the given fields to the desired values, without applying them."""
-    node = _node(domain)
+    node = _current_node(domain)
     return VmMetadata.differences(etree.Element(VmMetadata.tag) if node is None else node, desired)
 
 
@@ -180,11 +184,43 @@ def edit_metadata(domain: Any, desired: Mapping[str, Any]) -> list[PropertyChang
         if metadata is None:
             metadata = etree.SubElement(domain, "metadata")
         node = etree.SubElement(metadata, VmMetadata.tag, nsmap={"kvmops": NAMESPACE})
+    _upgrade_journal(node, domain)
     return VmMetadata.edit(node, desired)
 
 
 def _node(domain: Any) -> Any | None:
     return domain.find(f"metadata/{VmMetadata.tag}")
+
+
+def _current_node(domain: Any) -> Any | None:
+    """Return the metadata in the current format, without changing the domain XML."""
+    node = _node(domain)
+    if node is not None and any(child.tag in _EARLIER_JOURNAL for child in node):
+        node = deepcopy(node)
+        _upgrade_journal(node, domain)
+    return node
+
+
+def _upgrade_journal(node: Any, domain: Any) -> None:
+    """Move the lists of interrupted operations that earlier releases stored to the journal."""
+    for earlier in [child for child in node if child.tag in _EARLIER_JOURNAL]:
+        node.remove(earlier)
+        operation = _EARLIER_JOURNAL[earlier.tag]
+        # A release that ignored the list has added the disks since then, so the guest may have written to them.
+        if operation == "create" and domain.find("devices/disk") is not None:
+            continue
+        entries = [
+            {
+                "operation": operation,
+                "volume": item.get("to"),
+                "source": item.get("from"),
+                "keep": item.get("keep") == "yes",
+            }
+            if operation == "move"
+            else {"operation": operation, "volume": item.text}
+            for item in earlier
+        ]
+        VmMetadata.edit(node, {"journal": [*VmMetadata.read(node).get("journal", ()), *entries]})
 
 
 def metadata_xml(domain: Any) -> str | None:

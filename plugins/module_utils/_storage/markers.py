@@ -11,6 +11,8 @@ from .._core.units import MIB
 
 MARKER_BYTES = 512
 INCOMPLETE = ".incomplete"
+# The same suffix in earlier releases.
+UNFINISHED = ".unfinished"
 PROBE = re.compile(r"kvmops-check\.(?P<since>\d{1,12})\.[0-9a-f]{16}")
 
 # In pools of block devices, the smallest volume is one extent. Larger volumes are not markers.

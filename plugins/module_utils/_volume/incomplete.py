@@ -16,7 +16,7 @@ from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Change, Room
 from .._storage.changes import marked_incomplete
-from .._storage.markers import INCOMPLETE, is_marker, marker_name
+from .._storage.markers import INCOMPLETE, UNFINISHED, is_marker, marker_name
 from .._storage.state import volume_state
 
 
@@ -29,8 +29,17 @@ def check_no_marker(name: str) -> None:
 
 
 def is_incomplete(host: Hypervisor, pool: str, name: str) -> bool:
-    """Return whether the creation of a volume was interrupted, or is in progress on another host."""
-    marker = host.volume(host.require_active_pool(pool), marker_name(name))
+    """Return whether the creation of a volume was interrupted, or is in progress on another host.
+
+    Raise ValidationError for the marker of an earlier release. Other releases ignored it, so the volume may have data.
+    """
+    active = host.require_active_pool(pool)
+    if host.volume(active, name + UNFINISHED) is not None:
+        raise ValidationError(
+            f"Volume '{pool}/{name}' may be incomplete, because an earlier release left a marker; "
+            f"delete the volume '{name}{UNFINISHED}', and also this volume if it was never used."
+        )
+    marker = host.volume(active, marker_name(name))
     # The state is read from the file, because another host may have deleted the marker.
     state = volume_state(pool, marker) if marker is not None else None
     return state is not None and is_marker(state.name, state.capacity)

@@ -41,7 +41,7 @@ def incomplete_copies(host: Hypervisor, pool: str, name: str) -> list[str]:
     Volumes in use are not included, regardless of their name.
     """
     active = host.require_active_pool(pool)
-    pattern = re.compile(re.escape(name) + r"\.sparse-[0-9a-f]{8}\.incomplete")
+    pattern = re.compile(re.escape(name) + r"\.sparse-[0-9a-f]{8}\.(incomplete|unfinished)")
     matches = sorted(found for found in active.listVolumes() if pattern.fullmatch(found))
     states = [state for state in (read_volume(host, pool, found) for found in matches) if state is not None]
     return [state.name for state in states if not volume_in_use_by(host, state.path)]

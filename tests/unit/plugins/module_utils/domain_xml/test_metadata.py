@@ -133,3 +133,33 @@ def test_the_installation_is_replaced_as_a_whole(before: Any, after: Any, result
     copy = domain()
     copy.append(parse_xml(f"<metadata>{to_xml(tree.find('metadata')[0])}</metadata>"))
     assert read_metadata(copy) == values
+
+
+def earlier_domain(content: str, devices: str = "") -> Any:
+    metadata = f'<metadata><vm xmlns="{NAMESPACE}"><fleet>shop</fleet>{content}</vm></metadata>'
+    return parse_xml(f"<domain>{metadata}<devices>{devices}</devices></domain>")
+
+
+@pytest.mark.parametrize(
+    ("content", "entry"),
+    [
+        ("<unfinished><volume>p/a</volume></unfinished>", {"operation": "create"}),
+        ("<pending><volume>p/a</volume></pending>", {"operation": "update"}),
+        (
+            '<moving><move from="q/a" to="p/a" keep="yes"/></moving>',
+            {"operation": "move", "source": "q/a", "keep": True},
+        ),
+    ],
+)
+def test_interrupted_operations_of_d43bea4_are_in_the_journal(content: str, entry: dict[str, Any]) -> None:
+    tree = earlier_domain(content)
+    before = to_xml(tree)
+    assert read_metadata(tree) == {"fleet": "shop", "journal": [{"volume": "p/a", **entry}]}
+    assert to_xml(tree) == before
+    edit_metadata(tree, {"journal": None})
+    assert read_metadata(tree) == {"fleet": "shop"}
+
+
+def test_vm_that_got_disks_after_an_interrupted_creation_is_complete() -> None:
+    tree = earlier_domain("<unfinished><volume>p/a</volume></unfinished>", "<disk/>")
+    assert read_metadata(tree) == {"fleet": "shop"}
