@@ -20,7 +20,3 @@ minor_changes:
     cluster_pools, resolve_images - new filters.
   - >-
     image_catalog - new lookup.
-removed_features:
-  - >-
-    role storage, storage playbook - remove ``storage_max_clock_skew`` and ``kvm_max_clock_skew``. The clocks of the
-    hosts are not compared.

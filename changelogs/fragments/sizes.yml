@@ -1,8 +1,4 @@
 ---
-breaking_changes:
-  - >-
-    kvm_vm, kvm_fleet, kvm_template, kvm_volume, kvm_migrate - require a unit for sizes, such as C(20GiB). Numbers
-    without a unit meant MiB in some options, and GiB in others.
 minor_changes:
   - >-
     info modules - support sizes in O(query), such as C(memory > '4GiB').

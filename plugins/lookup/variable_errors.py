@@ -15,6 +15,7 @@ description:
     for each variable that is probably misspelled, such as C(kvm_prallel).
   - Only variables that start with C(kvm_), C(host_maintenance_), C(storage_), C(template_library_), or C(vm_fleet_) are
     checked. Names that are not similar to a variable of the collection, such as C(kvm_rack), are allowed.
+  - Shows a warning for each deprecated variable.
 options: {}
 seealso:
   - plugin: kvmops.datacenter.option_errors
@@ -42,13 +43,18 @@ _raw:
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase
+from ansible.utils.display import Display
 
+from ..module_utils._core.deprecated import REMOVAL, VARIABLES
 from ..plugin_utils._variables import misspelled_variables
 
 
 class LookupModule(LookupBase):
     def run(self, terms: list[str], variables: Any = None, **_options: Any) -> list[str]:
+        names = list(variables or ())
+        for name in sorted(VARIABLES.keys() & names):
+            Display().deprecated(f"Variable '{name}' is deprecated; {VARIABLES[name]}.", **REMOVAL)
         return [
             f"Variable '{name}' does not exist; did you mean '{match}'? If it is your own, rename it."
-            for name, match in misspelled_variables(list(variables or ()))
+            for name, match in misspelled_variables(names)
         ]

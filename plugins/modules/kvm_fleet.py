@@ -154,6 +154,10 @@ status:
   description: Runtime status by VM name, in the format of RV(kvmops.datacenter.kvm_vm#module:status).
   returned: always
   type: dict
+observed:
+  description: Deprecated name of RV(status). Each VM also has C(unfinished), the deprecated name of C(incomplete).
+  returned: always
+  type: dict
 plan:
   description: Changes of each VM. In check mode, changes that would be made.
   returned: always
@@ -188,6 +192,7 @@ errors:
 """
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.deprecated import with_observed
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
     connection_options,
@@ -221,7 +226,7 @@ def main() -> None:
         dry_run = module.check_mode or turn == []
         skip_moved = module.params["must_exist"] is not None
         outcomes = converge_vms(host, specs, dry_run, parallel, brief=True, turn=turn, skip_moved=skip_moved)
-        report(bulk_result(outcomes, "vms", module._diff and turn != []))
+        report(with_observed(bulk_result(outcomes, "vms", module._diff and turn != [])))
         if turn is not None:
             report({"failed": False})
         if turn == []:

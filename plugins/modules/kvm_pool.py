@@ -232,7 +232,9 @@ options:
     description:
       - Show a warning if the usage of the pool exceeds this percentage. Nothing is changed.
       - Ignored for V(iscsi), V(iscsi-direct), and V(scsi), because their LUNs always use the whole pool.
+      - The alias C(warn_above) is deprecated.
     type: int
+    aliases: [warn_above]
 seealso:
   - module: kvmops.datacenter.kvm_pool_info
   - module: kvmops.datacenter.kvm_volume

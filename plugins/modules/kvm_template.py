@@ -198,6 +198,12 @@ options:
     description: Time limit in seconds for each of the steps download, verification, and conversion of the image.
     type: int
     default: 1800
+  cache:
+    description: Deprecated and ignored. Images are downloaded to C(ansible_remote_tmp).
+    type: path
+  planned:
+    description: Deprecated and ignored. Check mode assumes that missing pools exist.
+    type: dict
 notes:
   - Supported formats are qcow2, raw, VMDK (C(monolithicSparse) and C(streamOptimized)), VHD, VHDX, VDI, and OVA with
     one disk. Images can be compressed with gzip, xz, bzip2, or zstd. Images are converted to qcow2. The format is
@@ -435,6 +441,7 @@ errors:
 """
 
 from ..module_utils._core.check_mode import AssumedObjects
+from ..module_utils._core.deprecated import IGNORED
 from ..module_utils._core.module import connection_options, module_result
 from ..module_utils._core.other_hosts import deletion_options
 from ..module_utils._core.resource_module import ListModule
@@ -444,9 +451,8 @@ from ..module_utils._template_publish.spec import TemplateSpec, template_options
 
 
 def main() -> None:
-    module = ListModule(
-        "templates", template_options(), {**connection_options(), **deletion_options("other_hosts", "trash_days")}
-    )
+    common = {**connection_options(), **deletion_options("other_hosts", "trash_days")}
+    module = ListModule("templates", template_options(), {**common, "planned": {"type": "dict", **IGNORED}})
     with module_result(module) as report:
         specs = module.specs(lambda params: TemplateSpec.from_params(params, module.tmpdir))
         with connect_for_deletions(module) as host:

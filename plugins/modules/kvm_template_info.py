@@ -38,7 +38,9 @@ options:
     description:
       - Include the VMs of this host that were created from an earlier version of each template. This reads the
         definition of every VM of the host once.
+      - The alias C(behind) is deprecated.
     type: bool
+    aliases: [behind]
     default: false
 seealso:
   - module: kvmops.datacenter.kvm_template
@@ -163,6 +165,11 @@ templates:
       type: list
       elements: str
       returned: if O(outdated_vms=true) and the template exists
+    behind:
+      description: Deprecated name of RV(templates[].outdated_vms).
+      type: list
+      elements: str
+      returned: if O(outdated_vms=true) and the template exists
   sample:
     - name: debian12
       version: '1'
@@ -190,6 +197,7 @@ result:
 """
 
 
+from ..module_utils._core.deprecated import alias, with_behind
 from ..module_utils._core.hypervisor import connect
 from ..module_utils._core.module import KvmModule, connection_options, module_result
 from ..module_utils._core.query import apply_query, query_option
@@ -202,12 +210,12 @@ def main() -> None:
         **query_option(),
         "names": {"type": "list", "elements": "str"},
         "used_by": {"type": "bool", "default": False},
-        "outdated_vms": {"type": "bool", "default": False},
+        "outdated_vms": {"type": "bool", "default": False, **alias("behind")},
     }
     module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
         templates = read_templates(host, *(module.params[name] for name in ("names", "used_by", "outdated_vms")))
-        report(apply_query("templates", templates, module.params["query"]))
+        report(apply_query("templates", list(map(with_behind, templates)), module.params["query"]))
 
 
 if __name__ == "__main__":

@@ -98,7 +98,7 @@ status:
   description: Runtime status of the VM. These values have no corresponding option. Empty if the VM does not exist.
   returned: success
   type: dict
-  contains:
+  contains: &status
     domain_type: {description: "Virtualization type, such as V(kvm) or V(qemu).", type: str, returned: always}
     ip: {description: First known IP address of the guest., type: str, returned: always}
     addresses: {description: "IP addresses of the guest, by name of the network interface.", type: dict,
@@ -115,6 +115,13 @@ status:
       returned: if another program has copied the VM with its metadata}
     migrated_to: {description: Host that the VM was migrated to with M(kvmops.datacenter.kvm_migrate)., type: str,
       returned: if the VM is no longer on this host}
+observed:
+  description: Deprecated name of RV(status).
+  returned: success
+  type: dict
+  contains:
+    <<: *status
+    unfinished: {description: Deprecated name of RV(status.incomplete)., type: bool, returned: always}
 plan:
   description: Changes in the order in which they were made. In check mode, changes that would be made.
   returned: success
@@ -131,6 +138,7 @@ restart_required:
 """
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects, assumed_option
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.deprecated import with_observed
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
     connection_options,
@@ -155,7 +163,7 @@ def main() -> None:
     with module_result(module) as report, connect_for_deletions(module) as host:
         host.assumed = AssumedObjects.from_params(module.params, module.check_mode)
         outcomes = converge_vms(host, [VmSpec.from_params(module.params)], dry_run=module.check_mode)
-        report(single_result(outcomes[0], "vm", module._diff))
+        report(with_observed(single_result(outcomes[0], "vm", module._diff)))
 
 
 if __name__ == "__main__":

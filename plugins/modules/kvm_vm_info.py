@@ -78,6 +78,10 @@ status:
       RV(kvmops.datacenter.kvm_snapshot#module:vms[].snapshots).
   returned: always
   type: dict
+observed:
+  description: Deprecated name of RV(status). Each VM also has C(unfinished), the deprecated name of C(incomplete).
+  returned: always
+  type: dict
 in_maintenance:
   description: Whether the host is in maintenance, so that VMs cannot be created or started there.
   returned: always
@@ -98,6 +102,7 @@ result:
   type: raw
 """
 
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.deprecated import with_observed
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
@@ -126,7 +131,7 @@ def main() -> None:
             report({"images_in_use": image_use(host).shared_images()})
         report({"in_maintenance": in_maintenance(host)})
         with_status = [{**facts["status"], **facts} for facts in vms]
-        report({**apply_query("vms", with_status, module.params["query"]), **list_result("vms", vms)})
+        report({**apply_query("vms", with_status, module.params["query"]), **with_observed(list_result("vms", vms))})
 
 
 if __name__ == "__main__":

@@ -270,7 +270,11 @@ OPTIONS: dict[str, Any] = json.loads(r"""
   "autostart": {"type": "bool"},
   "build": {"type": "bool"},
   "refresh": {"type": "bool", "default": false},
-  "usage_warning_percent": {"type": "int"}
+  "usage_warning_percent": {
+   "type": "int",
+   "aliases": ["warn_above"],
+   "deprecated_aliases": [{"name": "warn_above", "version": "2.0.0", "collection_name": "kvmops.datacenter"}]
+  }
  },
  "security_group": {
   "name": {"type": "str", "required": true},
@@ -311,7 +315,8 @@ OPTIONS: dict[str, Any] = json.loads(r"""
   "pool": {"type": "str", "default": "default"},
   "os": {"type": "str"},
   "description": {"type": "str"},
-  "timeout": {"type": "int", "default": 1800}
+  "timeout": {"type": "int", "default": 1800},
+  "cache": {"type": "path", "removed_in_version": "2.0.0", "removed_from_collection": "kvmops.datacenter"}
  }
 }
 """)

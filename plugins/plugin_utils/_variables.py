@@ -8,6 +8,8 @@ from __future__ import annotations
 import difflib
 from collections.abc import Collection, Iterable, Iterator
 
+from ..module_utils._core import deprecated
+
 # Names without prefix. A unit test compares them with the argument specs of the roles.
 VARIABLES = {
     "kvm_": (
@@ -228,11 +230,11 @@ _GUEST_VARIABLES = ("kvm_template",)
 
 def misspelled_variables(names: Collection[str]) -> Iterator[tuple[str, str]]:
     """Yield each variable that is similar to a variable of the collection, with the name of the latter."""
-    guest_variables = _GUEST_VARIABLES if "kvm_uuid" in names else ()
+    allowed = (*deprecated.VARIABLES, *(_GUEST_VARIABLES if "kvm_uuid" in names else ()))
     for prefix, known in VARIABLES.items():
         for name in _without_prefix(prefix, names):
             similar = difflib.get_close_matches(name, known, n=1, cutoff=_MIN_SIMILARITY)
-            if similar and name not in known and prefix + name not in guest_variables:
+            if similar and name not in known and prefix + name not in allowed:
                 yield prefix + name, prefix + similar[0]
 
 

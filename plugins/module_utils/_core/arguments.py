@@ -84,13 +84,15 @@ def suggestion(name: str, choices: Collection[str]) -> str:
 
 
 def _errors(spec: Spec, arguments: Mapping[str, Any], prefix: str) -> Iterator[str]:
+    aliases = {alias: option for option in spec.values() for alias in option.get("aliases", ())}
     for name, value in arguments.items():
-        if name not in spec:
+        option = spec.get(name, aliases.get(name))
+        if option is None:
             label, colon, path = prefix.rpartition(": ")
             unknown = printable(path + str(name)[:60])
             yield f"{label}{colon}unknown option '{unknown}'; {suggestion(str(name), spec)}"
         elif value is not None:
-            yield from list(_value_errors(spec[name], value, prefix + name)) or _range_errors(name, value, prefix)
+            yield from list(_value_errors(option, value, prefix + name)) or _range_errors(name, value, prefix)
 
 
 def _range_errors(name: str, value: Any, prefix: str) -> Iterator[str]:

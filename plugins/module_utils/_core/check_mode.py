@@ -14,6 +14,7 @@ from dataclasses import field
 from typing import Any
 
 from .dataclass import dataclass
+from .deprecated import IGNORED, alias
 from .options import argument, to_documentation
 
 _OPTION = {
@@ -23,9 +24,17 @@ _OPTION = {
             "of the real run. Without this option, the properties of missing pools and templates are unknown."
         ),
         "Ignored outside check mode.",
+        "The alias C(planned) is deprecated.",
     ],
     "type": "dict",
+    **alias("planned"),
     "options": {
+        "networks": {
+            "description": "Deprecated and ignored. Check mode assumes that missing networks exist.",
+            "type": "list",
+            "elements": "str",
+            **IGNORED,
+        },
         "pools": {
             "description": (
                 "Pools to treat as active and empty, in the format of O(kvmops.datacenter.kvm_pool#module:pools). "

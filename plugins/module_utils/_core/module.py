@@ -13,6 +13,7 @@ from typing import Any, Callable
 from ansible.module_utils.basic import AnsibleModule, env_fallback
 
 from .arguments import argument_error
+from .deprecated import REMOVAL, current_arguments
 from .errors import KvmError, ValidationError
 from .no_log import has_secret_documents, redacted, secret_values
 from .text import printable
@@ -34,16 +35,21 @@ def timeout_option(default: int = 120) -> dict[str, Any]:
 class KvmModule(AnsibleModule):
     """An Ansible module that checks its arguments with `argument_error` before Ansible does."""
 
+    params: dict[str, Any]
     _error: str | None = None
 
     def __init__(self, argument_spec: dict[str, Any], **more: Any) -> None:
+        self._deprecations: list[str] = []
         super().__init__(argument_spec=argument_spec, **more)
+        for message in dict.fromkeys(self._deprecations):
+            self.deprecate(message, **REMOVAL)
         if self._error:
             self.fail_json(msg=self._error)
 
     def _load_params(self) -> None:
-        """Check the arguments as the user wrote them. Ansible converts them afterwards."""
+        """Replace deprecated arguments, and check the others as the user wrote them. Ansible converts them later."""
         super()._load_params()
+        self.params = current_arguments(self.argument_spec, self.params, self._deprecations.append)
         arguments = {name: value for name, value in self.params.items() if not name.startswith("_ansible_")}
         self._error = argument_error(self.argument_spec, arguments)
 

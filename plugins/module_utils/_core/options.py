@@ -11,6 +11,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+_UNDOCUMENTED = ("options", "no_log", "deprecated_aliases", "removed_in_version", "removed_from_collection")
+
 
 def option(description: str, kind: str = "str", **more: Any) -> dict[str, Any]:
     """Return the declaration of an option."""
@@ -26,8 +28,8 @@ def argument(entry: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def to_documentation(entry: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the entry of an option in the documentation. It must not contain `no_log`."""
-    documented = {key: value for key, value in entry.items() if key not in ("options", "no_log")}
+    """Return the entry of an option in the documentation. Some keys only exist in argument specs."""
+    documented = {key: value for key, value in entry.items() if key not in _UNDOCUMENTED}
     if "\n" in entry.get("description", ()):
         documented["description"] = entry["description"].split("\n")
     if "options" in entry:

@@ -10,6 +10,7 @@ from dataclasses import field
 from typing import Any
 
 from .._core.dataclass import dataclass
+from .._core.deprecated import alias
 from .._core.errors import ValidationError
 from .._core.names import check_name
 from .._libvirt.pool_types import POOL_TYPES, PoolType
@@ -29,7 +30,7 @@ def pool_options() -> dict[str, Any]:
         "autostart": {"type": "bool"},
         "build": {"type": "bool"},
         "refresh": {"type": "bool", "default": False},
-        "usage_warning_percent": {"type": "int"},
+        "usage_warning_percent": {"type": "int", **alias("warn_above")},
     }
 
 

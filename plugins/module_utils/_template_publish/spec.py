@@ -10,6 +10,7 @@ from dataclasses import field
 from typing import Any
 
 from .._core.dataclass import dataclass
+from .._core.deprecated import IGNORED
 from .._core.errors import ValidationError
 from .._core.other_hosts import deletion_options
 from .._image.image_ref import ImageRef, module_args_option
@@ -57,6 +58,7 @@ def template_options() -> dict[str, Any]:
         "defaults": {"type": "dict", "options": argument_spec.template_arguments()},
         # In seconds, for large images and slow connections.
         "timeout": {"type": "int", "default": 1800},
+        "cache": {"type": "path", **IGNORED},
         "_local": module_args_option(),
     }
 

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
+from .._core.deprecated import current_arguments
 from .._core.errors import ValidationError
 from .._domain_xml.argument_spec import template_arguments
 from .spec import VmSpec
@@ -35,7 +36,9 @@ def validate_defaults(defaults: Mapping[str, Any]) -> dict[str, Any]:
 
     The values are not validated further, because this would require the declarations of all options.
     """
-    result = ArgumentSpecValidator(template_arguments()).validate(drop_unset(defaults))
+    spec = template_arguments()
+    # Templates of earlier releases can have sizes without a unit. The task that stored them shows the warning.
+    result = ArgumentSpecValidator(spec).validate(current_arguments(spec, drop_unset(defaults), lambda _message: None))
     if result.error_messages:
         raise ValidationError(f"its defaults are invalid ({result.error_messages[0].rstrip('.')}); correct them.")
     options: dict[str, Any] = drop_unset(result.validated_parameters)

@@ -21,7 +21,7 @@ __template_library_other_hosts: >-
 # The user's directories come last, because later entries override earlier ones.
 __template_library_catalog: >-
   {{ lookup('kvmops.datacenter.image_catalog',
-            *([role_path ~ '/files/catalog'] + [template_library_catalog] | flatten)) }}
+            *([role_path ~ '/files/catalog'] + [template_library_catalogue | default([]), template_library_catalog] | flatten)) }}
 __template_library_unknown_images: >-
   {{ template_library_templates | selectattr('image', 'defined') | map(attribute='image')
      | reject('in', __template_library_catalog) | unique }}

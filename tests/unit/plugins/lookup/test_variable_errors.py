@@ -29,7 +29,7 @@ ROLES = sorted(path.name for path in (ROOT / "roles").iterdir() if path.is_dir()
         ("kvm_defaults", "kvm_vm_defaults"),
         ("vm_fleet_paralel", "vm_fleet_parallel"),
         ("storage_chek", "storage_check"),
-        ("template_library_catalogue", "template_library_catalog"),
+        ("template_library_catalogs", "template_library_catalog"),
     ],
 )
 def test_misspelled_variable_is_reported(name: str, match: str) -> None:

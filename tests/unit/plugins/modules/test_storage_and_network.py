@@ -225,9 +225,12 @@ def test_pool_check_reports_the_error_of_each_pool(call: Call) -> None:
     assert not call("kvm_pool_check", phase="remove", probes=written["probes"])["changed"]
 
 
+UNDOCUMENTED = ("no_log", "options", "deprecated_aliases", "removed_in_version", "removed_from_collection")
+
+
 def described(options: dict[str, Any]) -> dict[str, Any]:
     """Return documented options in the format of an argument spec."""
-    kept = ("type", "elements", "choices", "required", "default")
+    kept = ("type", "elements", "choices", "required", "default", "aliases")
     return {
         name: {
             **{key: entry[key] for key in kept if key in entry},
@@ -241,7 +244,7 @@ def declared(options: dict[str, Any]) -> dict[str, Any]:
     """Return an argument spec without keys that the documentation does not have."""
     return {
         name: {
-            **{key: value for key, value in entry.items() if key not in ("no_log", "options")},
+            **{key: value for key, value in entry.items() if key not in UNDOCUMENTED},
             **({"options": declared(entry["options"])} if "options" in entry else {}),
         }
         for name, entry in options.items()
