@@ -35,9 +35,29 @@ options:
       - V(compare) - compare the pools with those of the first host.
       - V(remove) - delete the probe volumes, and those of interrupted runs that are more than ten minutes old. Run this
         phase on every host, because libvirt lists the probe volumes until then.
+      - Either this option or O(step) is required.
     type: str
     choices: [write, compare, remove]
-    required: true
+  step:
+    description:
+      - Deprecated, use O(phase). All hosts run each step with O(pools). Errors are returned, and do not fail the task.
+      - V(write) writes a probe volume, V(read) looks for O(marks), and V(remove) deletes them.
+    type: str
+    choices: [write, read, remove]
+  marks:
+    description: Deprecated, use O(probes). Result RV(marks) of all hosts. Used with O(step).
+    type: list
+    elements: dict
+    default: []
+    suboptions:
+      pool:
+        description: Name of the pool.
+        type: str
+        required: true
+      name:
+        description: Name of the probe volume.
+        type: str
+        required: true
   pools:
     description: Pools to check. Used with O(phase=write). Pools that are not active are ignored.
     type: list
@@ -101,21 +121,66 @@ probes:
       type: netfs
       target: /srv/kvm
       name: kvmops-check.1795291575.0123456789abcdef
+pools:
+  description: Deprecated. The pools on this host.
+  returned: with O(step)
+  type: list
+  elements: dict
+  contains:
+    name: {description: Name of the pool., type: str, returned: always}
+    state: {description: "V(active), V(inactive), or V(absent).", type: str, returned: always}
+    type: {description: Type of the pool., type: str, returned: if the pool exists}
+    target: {description: Path of the pool., type: str, returned: if the pool has one}
+errors:
+  description: Deprecated. Error messages by pool.
+  returned: with O(step)
+  type: dict
+marks:
+  description: Deprecated. The probe volumes that were written.
+  returned: with O(step=write)
+  type: list
+  elements: dict
+clock:
+  description: Deprecated. The clock of the host in relation to that of the control node.
+  returned: with O(step=write)
+  type: dict
+  contains:
+    offset: {description: Seconds by which the host is ahead., type: float, returned: always}
+    uncertainty: {description: Maximum error of the offset in seconds., type: float, returned: always}
+missing:
+  description: Deprecated. The entries of O(marks) that this host cannot read.
+  returned: with O(step=read)
+  type: list
+  elements: dict
+volumes:
+  description: Deprecated. Names of the volumes by pool, for pools without probe volumes.
+  returned: with O(step=read)
+  type: dict
 """
 
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.deprecated import REMOVAL
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
     connection_options,
     module_result,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.deprecated_check import run_step
 from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.shared_check import check_options, check_pools
 
 
 def main() -> None:
-    module = KvmModule(argument_spec={**check_options(), **connection_options()}, supports_check_mode=True)
+    module = KvmModule(
+        argument_spec={**check_options(), **connection_options()},
+        required_one_of=[("phase", "step")],
+        mutually_exclusive=[("phase", "step")],
+        supports_check_mode=True,
+    )
+    if module.params["step"]:
+        module.deprecate("Options 'step' and 'marks' are deprecated; use 'phase' and 'probes'.", **REMOVAL)
+    check = run_step if module.params["step"] else check_pools
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
-        report(check_pools(host, module.params, dry_run=module.check_mode))
+        report(check(host, module.params, dry_run=module.check_mode))
 
 
 if __name__ == "__main__":

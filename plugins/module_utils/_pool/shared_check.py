@@ -38,8 +38,11 @@ Probe = Mapping[str, Any]
 def check_options() -> dict[str, Any]:
     """Return the argument spec of kvm_pool_check."""
     pool = {"name": {"type": "str", "required": True}, "read_only": {"type": "bool", "default": False}}
+    mark = {"pool": {"type": "str", "required": True}, "name": {"type": "str", "required": True}}
     return {
-        "phase": {"type": "str", "choices": ["write", "compare", "remove"], "required": True},
+        "phase": {"type": "str", "choices": ["write", "compare", "remove"]},
+        "step": {"type": "str", "choices": ["write", "read", "remove"]},
+        "marks": {"type": "list", "elements": "dict", "default": [], "options": mark},
         "pools": {"type": "list", "elements": "dict", "default": [], "options": pool},
         "probes": {"type": "list", "elements": "dict", "default": []},
         "timeout": {"type": "int", "default": 60},
@@ -52,12 +55,12 @@ def check_pools(host: Hypervisor, params: Mapping[str, Any], dry_run: bool) -> d
     active = {pool.name(): pool for pool in active_pools(host)}
     if params["phase"] == "write":
         pools = [pool for pool in params["pools"] if pool["name"] in active]
-        return {"probes": [_write(host, active[pool["name"]], pool["read_only"], dry_run) for pool in pools]}
+        return {"probes": [write_probe(host, active[pool["name"]], pool["read_only"], dry_run) for pool in pools]}
     probes = [probe for probe in params["probes"] if probe["pool"] in active]
     if params["phase"] == "remove":
         for probe in probes:
             if "name" in probe and not dry_run:
-                _remove(host, active[probe["pool"]], probe["name"])
+                remove_probe(host, active[probe["pool"]], probe["name"])
         return {}
     if not params["probes"] and not dry_run:
         raise KvmError("Shared pools were not compared, because the first host failed; run the play again.")
@@ -67,7 +70,7 @@ def check_pools(host: Hypervisor, params: Mapping[str, Any], dry_run: bool) -> d
     return {}
 
 
-def _write(host: Hypervisor, pool: Any, read_only: bool, dry_run: bool) -> Probe:
+def write_probe(host: Hypervisor, pool: Any, read_only: bool, dry_run: bool) -> Probe:
     """Write a probe to a pool, and return it with the properties of the pool that must be the same on all hosts.
 
     If the pool is read-only, or does not consist of files, these are the names of its volumes.
@@ -79,7 +82,7 @@ def _write(host: Hypervisor, pool: Any, read_only: bool, dry_run: bool) -> Probe
     try:
         with libvirt_errors(f"Pool '{name}' on {first_host} {problem}"):
             if is_listed:
-                probe["volumes"] = _volumes(pool)
+                probe["volumes"] = volume_names(pool)
             elif not dry_run:
                 probe["name"] = f"kvmops-check.{int(time.time())}.{secrets.token_hex(8)}"
                 # QEMU may have another user ID on each host.
@@ -99,19 +102,19 @@ def is_shared_with(other: Hypervisor, host: Hypervisor, pool: str, dry_run: bool
     so wait for it up to `timeout` seconds.
     """
     here, there = host.require_active_pool(pool), other.require_active_pool(pool)
-    probe = _write(host, here, dry_run, dry_run)
+    probe = write_probe(host, here, dry_run, dry_run)
     if "error" in probe:
         raise KvmError(probe["error"])
     try:
         deadline = time.monotonic() + timeout
-        while not _is_same_storage(other, there, probe):
+        while not is_same_storage(other, there, probe):
             if dry_run or time.monotonic() >= deadline:
                 return False
             time.sleep(1)
         return True
     finally:
         if "name" in probe:
-            _remove(host, here, probe["name"])
+            remove_probe(host, here, probe["name"])
 
 
 def _definition(pool: Any) -> dict[str, str]:
@@ -120,7 +123,8 @@ def _definition(pool: Any) -> dict[str, str]:
     return {"type": tree.get("type"), "target": tree.findtext("target/path") or "none"}
 
 
-def _volumes(pool: Any) -> list[str]:
+def volume_names(pool: Any) -> list[str]:
+    """Refresh a pool, and return the names of its volumes, without probes and the trash."""
     refresh(pool)
     return sorted(name for name in pool.listVolumes() if name != TRASH and not PROBE.fullmatch(name))
 
@@ -148,17 +152,18 @@ def _compare(host: Hypervisor, pool: Any, probe: Probe, timeout: float) -> None:
         )
     # Network file systems may show files of other hosts with a delay: NFS up to a minute by default.
     deadline = time.monotonic() + timeout
-    while not _is_same_storage(host, pool, probe):
+    while not is_same_storage(host, pool, probe):
         if time.monotonic() >= deadline:
             problem = f"Pool '{name}' is not the same storage as on {first_host}"
             raise KvmError(f"{problem}; use the same storage on all hosts, or do not set shared.")
         time.sleep(1)
     if "name" in probe:
-        _check_access(host, name, pool.storageVolLookupByName(probe["name"]).path())
+        check_access(host, name, pool.storageVolLookupByName(probe["name"]).path())
 
 
-def _is_same_storage(host: Hypervisor, pool: Any, probe: Probe) -> bool:
-    volumes = _volumes(pool)
+def is_same_storage(host: Hypervisor, pool: Any, probe: Probe) -> bool:
+    """Return whether a pool contains a probe, or the volumes that the probe lists."""
+    volumes = volume_names(pool)
     if "name" not in probe:
         # In check mode, there are only lists of the pools without probes.
         return volumes == probe.get("volumes", volumes)
@@ -166,7 +171,7 @@ def _is_same_storage(host: Hypervisor, pool: Any, probe: Probe) -> bool:
     return volume is not None and download_bytes(host, volume).startswith(probe["name"].encode())
 
 
-def _check_access(host: Hypervisor, pool: str, path: str) -> None:
+def check_access(host: Hypervisor, pool: str, path: str) -> None:
     """Raise KvmError if QEMU cannot open a volume. Check nothing if this process cannot switch to the user of QEMU."""
     user = qemu_user(host)
     if not user or not host.is_local or os.geteuid() != 0:
@@ -182,7 +187,7 @@ def _check_access(host: Hypervisor, pool: str, path: str) -> None:
         )
 
 
-def _remove(host: Hypervisor, pool: Any, probe: str) -> None:
+def remove_probe(host: Hypervisor, pool: Any, probe: str) -> None:
     """Delete a probe, and those of interrupted runs.
 
     Other hosts may do this at the same time. Network file systems report that with various errors.

@@ -212,7 +212,7 @@ def test_access_of_the_qemu_user(
     hypervisor = Hypervisor(FakeLibvirtObject(getCapabilities=xml, getURI=uri), uri, deny)
     error = ""
     try:
-        shared_check._check_access(hypervisor, "s", "/srv/p")
+        shared_check.check_access(hypervisor, "s", "/srv/p")
     except KvmError as raised:
         error = str(raised)
     assert [command[:4] for command in commands] == (
