@@ -33,3 +33,25 @@ action_groups:
     - kvm_vm_info
     - kvm_volume
     - kvm_volume_info
+
+plugin_routing:
+  filter:
+    from_catalogue:
+      redirect: kvmops.datacenter.resolve_images
+      deprecation:
+        removal_version: 2.0.0
+        warning_text: Use kvmops.datacenter.resolve_images.
+    planned:
+      deprecation:
+        removal_version: 2.0.0
+        warning_text: Pass the lists of pools and templates to the option assume_present.
+    storage_faults:
+      deprecation:
+        removal_version: 2.0.0
+        warning_text: Use the phase compare of kvmops.datacenter.kvm_pool_check.
+  lookup:
+    image_catalogue:
+      redirect: kvmops.datacenter.image_catalog
+      deprecation:
+        removal_version: 2.0.0
+        warning_text: Use kvmops.datacenter.image_catalog.

@@ -29,6 +29,10 @@ options:
     description: Image catalog, as returned by the lookup P(kvmops.datacenter.image_catalog#lookup).
     type: dict
     default: {}
+  catalogue:
+    description: Deprecated name of O(catalog), for the deprecated name C(from_catalogue) of this filter.
+    type: dict
+    default: {}
   pool:
     description: Pool for templates that do not set one.
     type: str
@@ -83,6 +87,7 @@ def resolve_images(
     catalog: Images | None = None,
     pool: str = "default",
     known: Sequence[Mapping[str, Any]] = (),
+    catalogue: Images | None = None,
 ) -> list[dict[str, Any]]:
     """Return the templates with the options of their images; raise AnsibleFilterError if an entry is invalid."""
     from ..module_utils._core.errors import ValidationError
@@ -90,7 +95,7 @@ def resolve_images(
 
     osinfo_images = {image["name"]: {option: image[option] for option in _IMAGE_OPTIONS} for image in known}
     try:
-        return images.resolve_images(templates, {**osinfo_images, **(catalog or {})}, pool)
+        return images.resolve_images(templates, {**osinfo_images, **(catalog or catalogue or {})}, pool)
     except ValidationError as error:
         raise AnsibleFilterError(str(error)) from None
 

@@ -65,6 +65,19 @@
       kvmops.datacenter.kvm_pool_check: *remove
       when: __storage_written is skipped
 
+# A host only gets here if the comparison has found no errors.
+- name: Set the deprecated results
+  ansible.builtin.set_fact:
+    storage_result_shared: "{{ storage_result_first | kvmops.datacenter._as_loop('pool', __storage_layout.pools) }}"
+    storage_result_pools: "{{ storage_result_pools | kvmops.datacenter._as_loop('pool', __storage_layout.pools) }}"
+    storage_written: {pools: "{{ __storage_facts }}", errors: {}, marks: []}
+    storage_read: {pools: "{{ __storage_facts }}", errors: {}, missing: [], volumes: "{{ __storage_volumes }}"}
+  vars:
+    __storage_facts: >-
+      {{ storage_result_first.pools | default(storage_result_pools.pools) | default([])
+         | selectattr('name', 'in', __storage_checked_pools | map(attribute='name') | list) }}
+    __storage_volumes: "{{ __storage_probes | selectattr('volumes', 'defined') | items2dict('pool', 'volumes') }}"
+
 - name: Lock disk images across hosts
   ansible.builtin.include_tasks: locks.yml
   when: storage_lock_pool | length > 0

@@ -38,3 +38,8 @@
   # Also runs on a host that has become the first one, because the previous one has failed.
   when: template_library_result_templates.templates | default([]) | length < __template_library_host_templates | length
   register: template_library_result_copied
+
+- name: Set the deprecated results
+  ansible.builtin.set_fact:
+    template_library_result_templates: "{{ template_library_result_templates | kvmops.datacenter._as_loop('template') }}"
+    template_library_result_brought: "{{ template_library_result_copied | kvmops.datacenter._as_loop('template') }}"
