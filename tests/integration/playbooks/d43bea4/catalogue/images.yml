@@ -1,0 +1,6 @@
+---
+tiny:
+  src: /var/cache/kvmops-lab/guests/tiny.qcow2
+  defaults:
+    memory: 128
+    nics: []
