@@ -45,7 +45,7 @@ from typing import Any
 from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 
-from ..module_utils._core.deprecated import REMOVAL, VARIABLES
+from ..module_utils._core.deprecated import VARIABLES
 from ..plugin_utils._variables import misspelled_variables
 
 
@@ -53,7 +53,11 @@ class LookupModule(LookupBase):
     def run(self, terms: list[str], variables: Any = None, **_options: Any) -> list[str]:
         names = list(variables or ())
         for name in sorted(VARIABLES.keys() & names):
-            Display().deprecated(f"Variable '{name}' is deprecated; {VARIABLES[name]}.", **REMOVAL)
+            Display().deprecated(
+                f"Variable '{name}' is deprecated; {VARIABLES[name]}.",
+                version="2.0.0",
+                collection_name="kvmops.datacenter",
+            )
         return [
             f"Variable '{name}' does not exist; did you mean '{match}'? If it is your own, rename it."
             for name, match in misspelled_variables(names)

@@ -158,7 +158,6 @@ volumes:
   type: dict
 """
 
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.deprecated import REMOVAL
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
@@ -177,7 +176,11 @@ def main() -> None:
         supports_check_mode=True,
     )
     if module.params["step"]:
-        module.deprecate("Options 'step' and 'marks' are deprecated; use 'phase' and 'probes'.", **REMOVAL)
+        module.deprecate(
+            "Options 'step' and 'marks' are deprecated; use 'phase' and 'probes'.",
+            version="2.0.0",
+            collection_name="kvmops.datacenter",
+        )
     check = run_step if module.params["step"] else check_pools
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
         report(check(host, module.params, dry_run=module.check_mode))

@@ -17,10 +17,10 @@ from typing import Any, Callable
 Spec = Mapping[str, Mapping[str, Any]]
 Warn = Callable[[str], None]
 
-# Arguments of the functions of Ansible that show a deprecation warning.
-REMOVAL: dict[str, Any] = {"version": "2.0.0", "collection_name": "kvmops.datacenter"}
+# ansible-test requires these values as literals in each call that shows a warning.
+_REMOVAL: dict[str, Any] = {"version": "2.0.0", "collection_name": "kvmops.datacenter"}
 # Keys of an argument spec for an option that is ignored.
-IGNORED = {"removed_in_version": REMOVAL["version"], "removed_from_collection": REMOVAL["collection_name"]}
+IGNORED = {"removed_in_version": _REMOVAL["version"], "removed_from_collection": _REMOVAL["collection_name"]}
 
 # What to do instead of setting each ignored option.
 _ADVICE = {
@@ -56,7 +56,7 @@ _NUMBER = re.compile(r"(?=.*[1-9])\d+(\.\d+)?")
 
 def alias(name: str) -> dict[str, Any]:
     """Return the keys of an argument spec for the earlier name of an option."""
-    return {"aliases": [name], "deprecated_aliases": [{"name": name, **REMOVAL}]}
+    return {"aliases": [name], "deprecated_aliases": [{"name": name, **_REMOVAL}]}
 
 
 def current_arguments(spec: Spec, arguments: Mapping[str, Any], warn: Warn, prefix: str = "") -> dict[str, Any]:
@@ -119,5 +119,10 @@ def _deprecated_result(value: Any, name: str, replacement: str) -> Any:
     with suppress(ImportError):
         from ansible.module_utils.datatag import deprecate_value
 
-        return deprecate_value(value, f"Result '{name}' is deprecated; use '{replacement}'.", **REMOVAL)
+        return deprecate_value(
+            value,
+            f"Result '{name}' is deprecated; use '{replacement}'.",
+            version="2.0.0",
+            collection_name="kvmops.datacenter",
+        )
     return value

@@ -13,7 +13,7 @@ from typing import Any, Callable
 from ansible.module_utils.basic import AnsibleModule, env_fallback
 
 from .arguments import argument_error
-from .deprecated import REMOVAL, current_arguments
+from .deprecated import current_arguments
 from .errors import KvmError, ValidationError
 from .no_log import has_secret_documents, redacted, secret_values
 from .text import printable
@@ -42,7 +42,7 @@ class KvmModule(AnsibleModule):
         self._deprecations: list[str] = []
         super().__init__(argument_spec=argument_spec, **more)
         for message in dict.fromkeys(self._deprecations):
-            self.deprecate(message, **REMOVAL)
+            self.deprecate(message, version="2.0.0", collection_name="kvmops.datacenter")
         if self._error:
             self.fail_json(msg=self._error)
 
