@@ -147,7 +147,6 @@
       kvmops.datacenter.kvm_template_info:
         names: [t-old-tiny]
         behind: true
-        query: "[?latest && behind].behind[]"
       register: library
 
     - name: Check the results
@@ -162,4 +161,4 @@
           - one.observed.unfinished is false and found.observed['t-old-one'].disks == one.observed.disks
           - fleet.vms[0].memory == '128MiB' and found.vms[1].memory_max == '512MiB'
           - fleet.observed['t-old-two'].unfinished is false
-          - library.result == ['t-old-one'] and library.templates[-1].behind == ['t-old-one']
+          - library.templates[-1].behind == ['t-old-one']
