@@ -41,14 +41,6 @@ plugin_routing:
       deprecation:
         removal_version: 2.0.0
         warning_text: Use kvmops.datacenter.resolve_images.
-    planned:
-      deprecation:
-        removal_version: 2.0.0
-        warning_text: Pass the lists of pools and templates to the option assume_present.
-    storage_faults:
-      deprecation:
-        removal_version: 2.0.0
-        warning_text: Use the phase compare of kvmops.datacenter.kvm_pool_check.
   lookup:
     image_catalogue:
       redirect: kvmops.datacenter.image_catalog

@@ -45,12 +45,19 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
+from ansible.utils.display import Display
 
 _TEMPLATE_KEYS = ("name", "version", "pool", "capacity", "iso", "defaults")
 
 
 def planned(results: Sequence[Mapping[str, Any]]) -> dict[str, list[Any]]:
     """Return the objects that loops would create; raise AnsibleFilterError if the input is not a list of results."""
+    # A deprecation in meta/runtime.yml would warn in each run that uses any filter of the collection.
+    Display().deprecated(
+        "Filter 'planned' is deprecated. Pass the lists of pools and templates to the option assume_present.",
+        version="2.0.0",
+        collection_name="kvmops.datacenter",
+    )
     if not isinstance(results, Sequence) or not all(isinstance(result, Mapping) for result in results):
         raise AnsibleFilterError("kvmops.datacenter.planned: invalid input; pass a list of registered results.")
     found: dict[str, list[Any]] = {"networks": [], "pools": [], "templates": []}

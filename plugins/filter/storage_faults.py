@@ -61,6 +61,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
+from ansible.utils.display import Display
 
 Result = Mapping[str, Any]
 # Hosts, and the message for them.
@@ -71,6 +72,12 @@ def storage_faults(
     hosts: Sequence[str], written: Sequence[Result], read: Sequence[Result] = (), max_clock_skew: float = 1
 ) -> dict[str, list[str]]:
     """Return the errors of each host; raise AnsibleFilterError unless there is one result for each host."""
+    # A deprecation in meta/runtime.yml would warn in each run that uses any filter of the collection.
+    Display().deprecated(
+        "Filter 'storage_faults' is deprecated. Use the phase compare of kvmops.datacenter.kvm_pool_check.",
+        version="2.0.0",
+        collection_name="kvmops.datacenter",
+    )
     if len(written) != len(hosts) or len(read) not in (0, len(hosts)):
         raise AnsibleFilterError("kvmops.datacenter.storage_faults: results are missing; pass one for each host.")
     steps = (*zip(hosts, written), *zip(hosts, read))

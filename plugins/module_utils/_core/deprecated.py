@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Options, results, and variables of earlier releases, and their conversion to the current ones.
 
-The rest of the collection only sees current names. Deprecated plugins are in meta/runtime.yml. docs/upgrading.md
+The rest of the collection only sees current names. Renamed plugins are in meta/runtime.yml. docs/upgrading.md
 lists all of them for users.
 """
 
