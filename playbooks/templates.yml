@@ -20,7 +20,7 @@
           {{ kvm_templates | default([]) | selectattr('name', 'in', kvm_templates_to_manage)
              if kvm_templates_to_manage else kvm_templates | default([]) }}
         template_library_pools: "{{ kvm_pools | default([]) }}"
-        template_library_catalog: "{{ kvm_image_catalog | default([]) }}"
+        template_library_catalog: "{{ kvm_image_catalog | default(kvm_image_catalogue) | default([]) }}"
         template_library_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
         template_library_peer_uris: >-
           {{ groups[kvm_cluster | default('kvm_hosts')] | default([]) | map('extract', hostvars)

@@ -110,6 +110,10 @@ argument_specs:
         type: dict
         default: {}
         options:
+          networks:
+            description: Deprecated and ignored. Check mode assumes that missing networks exist.
+            type: list
+            elements: str
           pools:
             description: Pools to treat as active and empty, in the format of the variable C(storage_pools) of the role C(storage).
             type: list

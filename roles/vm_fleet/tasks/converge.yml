@@ -8,7 +8,7 @@
     cluster_macs: "{{ __vm_fleet_cluster_macs }}"
     parallel: "{{ vm_fleet_parallel }}"
     turn: "{{ __vm_fleet_turn }}"
-    assume_present: "{{ vm_fleet_assume_present }}"
+    assume_present: "{{ vm_fleet_assume_present or vm_fleet_planned | default({}) }}"
     other_hosts: "{{ __vm_fleet_other_hosts or omit }}"
     trash_days: "{{ vm_fleet_trash_days }}"
     uri: "{{ vm_fleet_uri | default(omit) }}"

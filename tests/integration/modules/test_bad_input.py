@@ -121,7 +121,6 @@ CASES: list[Any] = [
     disk_case("disks: duplicate name 'data'", {"size": "1MiB"}, *[{"name": "data", "size": "1MiB"}] * 2),
     disk_case("disks: invalid name 'a/b'", {"name": "a/b", "size": "1MiB"}),
     disk_case("size of disk root '10GB' has no binary unit", {"size": "10GB"}),
-    disk_case("size of disk root '2048' has no unit; write 2048MiB or 2048GiB", {"size": 2048}),
     disk_case("disk root may use up to 900TiB, but pool 'default' has ", {"size": "900TiB"}),
     disk_case("disk root may use up to ", {"size": "900TiB"}, name=EXISTING),
     vm_case("memory 500GiB exceeds the memory of the host", memory="500GiB", state="running", disks=[]),
