@@ -10,6 +10,7 @@ from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.hypervisor import Hypervisor
+from .._core.libs import libvirt
 from .._core.plan import Change
 from .._core.xml import remove_element
 from .._domain_xml.live_methods import CONFIG, LIVE
@@ -81,8 +82,16 @@ class DeleteSnapshots(Change):
             snapshots = {snapshot.name: snapshot for snapshot in read_snapshots(domain)}
             if snapshots[name].is_external:
                 _detach_children(domain, snapshots[name], snapshots.values())
-            flags = _METADATA_ONLY if snapshots[name].is_external else 0
-            domain.snapshotLookupByName(name).delete(flags)
+            _delete(domain, name, _METADATA_ONLY if snapshots[name].is_external else 0)
+
+
+def _delete(domain: Any, name: str, flags: int) -> None:
+    """Delete a snapshot. libvirt does so, but reports an error, if a later one has a disk that was to be detached."""
+    try:
+        domain.snapshotLookupByName(name).delete(flags)
+    except libvirt.libvirtError as error:
+        if error.get_error_code() != libvirt.VIR_ERR_INVALID_ARG or name in domain.snapshotListNames():
+            raise
 
 
 @dataclass(frozen=True)

@@ -303,6 +303,16 @@ def test_empty_disk_with_an_internal_snapshot_grows(marked):
     assert marked.domain.blockInfo("vda")[0] == 8 * 1024**2
 
 
+def test_internal_snapshot_is_deleted_before_one_with_a_pending_detach(marked):
+    marked.define(disk(marked.image("root")), disk(marked.image("data"), "vdb"), start=True)
+    marked.snapshot("s1", external=False)
+    marked.virsh("detach-disk", "vdb", "--config")
+    marked.snapshot("s2", external=False)
+    marked.snapshot("s1", "absent")
+    assert marked.domain.snapshotListNames() == ["s2"]
+    assert " s1 " not in marked.sh("qemu-img", "snapshot", "-l", "-U", marked.path("vdb"))
+
+
 def test_internal_snapshot_of_another_medium_is_deleted_after_a_shutdown(marked):
     marked.define(disk(marked.image("root")), "<disk device='cdrom'><target dev='hdc'/></disk>", start=True)
     marked.snapshot("s1", external=False)
