@@ -24,9 +24,12 @@ from tools import oslib, pipsettings, pythons
 
 ROOT = Path(__file__).resolve().parents[1]
 VENV = ROOT / ".venv"
+# A second environment, with the oldest supported ansible-core.
+OLDEST_VENV = VENV / "oldest"
 UV = "uv==0.13.8"
 REQUIREMENTS = {"demo": "demo-requirements.txt", "test": "test-requirements.txt"}
 AWX_REQUIREMENTS = "awx-requirements.txt"
+OLDEST_REQUIREMENTS = "oldest-requirements.txt"
 AWX_COLLECTION = "ansible_collections/awx/awx/"
 
 
@@ -46,7 +49,8 @@ def run(command: list[str], env: dict[str, str] | None = None) -> None:
 def fingerprint(profile: str, root: Path = ROOT) -> str:
     """Return a hash that changes if the environment of a profile must be updated."""
     parts = [str(root), UV, profile]
-    parts += [(root / name).read_text(encoding="utf-8") for name in (*REQUIREMENTS.values(), AWX_REQUIREMENTS)]
+    files = (*REQUIREMENTS.values(), AWX_REQUIREMENTS, OLDEST_REQUIREMENTS)
+    parts += [(root / name).read_text(encoding="utf-8") for name in files]
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
 
@@ -89,6 +93,14 @@ def install_packages(profile: str) -> None:
     run([str(VENV / "bin" / "uv"), "pip", "install", *target], env=uv_environment())
 
 
+def install_oldest_ansible() -> None:
+    """Create .venv/oldest with the packages of a control node, and the oldest supported ansible-core."""
+    log(f"Installing the oldest supported ansible-core ({OLDEST_REQUIREMENTS})")
+    run([str(VENV / "bin" / "python"), "-m", "venv", "--clear", "--without-pip", str(OLDEST_VENV)])
+    files = ["--requirement", str(ROOT / REQUIREMENTS["demo"]), "--overrides", str(ROOT / OLDEST_REQUIREMENTS)]
+    run([str(VENV / "bin" / "uv"), "pip", "install", "--python", str(OLDEST_VENV), *files], env=uv_environment())
+
+
 def install_awx_collection() -> None:
     """Install awx.awx into .venv, without the other collections of its package. Ansible searches the path of Python."""
     log(f"Installing the collection awx.awx ({AWX_REQUIREMENTS})")
@@ -123,6 +135,7 @@ def bootstrap(profile: str) -> None:
         install_packages(profile)
         if profile == "test":
             install_awx_collection()
+            install_oldest_ansible()
         stamp(profile).write_text(fingerprint(profile))
 
 
