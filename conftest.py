@@ -12,7 +12,10 @@ import sys
 import pytest
 from ansible.utils.collection_loader._collection_finder import _AnsibleCollectionFinder
 
+from tests.integration.support.control_node import OPTIONS, control_node
 from tools.link import link_collection
+
+__all__ = ["control_node"]
 
 
 def unload_collections() -> None:
@@ -22,8 +25,10 @@ def unload_collections() -> None:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add the option `--lab-inventory`."""
+    """Add the options that select the hosts, and how Ansible runs."""
     parser.addoption("--lab-inventory", default="inventories/lab", help="inventory of the lab hosts for the tests")
+    for name, text in OPTIONS.items():
+        parser.addoption(name, action="store_true", help=text)
 
 
 def pytest_configure() -> None:

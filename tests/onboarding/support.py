@@ -18,7 +18,7 @@ import yaml
 
 from tests.integration.playbooks.running import ANSIBLE, ROOT
 from tests.integration.support.lab import Lab
-from tests.integration.support.saved_modules import save_bytecode
+from tests.integration.support.saved_modules import add_user, save_bytecode
 
 LAB_VARIABLES = yaml.safe_load((ROOT / "inventories/lab/hosts.yml").read_text())["kvm_hosts"]["vars"]
 UNCHANGED = {"h1": 0, "h2": 0, "h3": 0}
@@ -36,6 +36,7 @@ def bare_lab(count: int = 3) -> Lab:
     lab = Lab()
     for host in lab.hosts[:count]:
         assert not re.search("libvirt|qemu", lab.exec(host, "dpkg-query", "--show"))
+        add_user(lab, host)
         save_bytecode(lab, host)
     return lab
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import os
 import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -19,7 +18,8 @@ from tests.integration.support.saved_modules import CALLBACKS
 
 ROOT = Path(__file__).resolve().parents[3]
 INVENTORY = ROOT / "inventories" / "lab" / "hosts.yml"
-ANSIBLE = Path(sys.executable).with_name("ansible-playbook")
+# The fixture control_node sets PATH.
+ANSIBLE = Path("ansible-playbook")
 
 # Result keys of modules that run in a loop, or for a list.
 _OBJECT_TYPES = ("network", "pool", "template")

@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import os
 import subprocess
-import sys
 import tempfile
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -53,7 +52,6 @@ def run_job_template(
     project: Path = ROOT,
 ) -> Job:
     """Run the job template of a playbook in the directory `project`. Boolean answers are "true" and "false"."""
-    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     variables = {**(extra_vars or {}), **survey_variables(name, answers)}
     options = [f"--project-dir={project}", f"--inventory={inventory.resolve()}", "--cmdline=--diff"]
     with tempfile.TemporaryDirectory() as directory:
@@ -61,7 +59,7 @@ def run_job_template(
         Path(directory, "env", "extravars").write_text(json.dumps(variables))
         process = subprocess.run(
             ["ansible-runner", "run", directory, f"--playbook=kvmops.datacenter.{name}", *options],
-            env={**os.environ, "PATH": path, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_NOCOLOR": "1"},
+            env={**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_NOCOLOR": "1"},
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -16,6 +17,18 @@ from tests.integration.support.lab import Lab
 CALLBACKS = Path(__file__).with_name("callback")
 USERCUSTOMIZE = Path(__file__).with_name("usercustomize.py")
 FOLDER = "$(python3 -m site --user-site)"
+ADD_USER = """
+id $0 || useradd --create-home $0
+install -d -o $0 /home/$0/.ssh
+install -o $0 -m 600 /root/.ssh/authorized_keys /home/$0/.ssh
+echo "$0 ALL=(root) NOPASSWD: ALL" > /etc/sudoers.d/$0
+"""
+
+
+def add_user(lab: Lab, host: str) -> None:
+    """Create the SSH user of the option --become, if it is set."""
+    if "KVMOPS_TEST_USER" in os.environ:
+        lab.exec(host, "sh", "-ec", ADD_USER, os.environ["KVMOPS_TEST_USER"])
 
 
 def save_bytecode(lab: Lab, host: str) -> None:
@@ -38,6 +51,7 @@ def saved_archives(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 def saved_modules(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     """Save archives and bytecode during the tests. Benchmarks measure runs without them."""
     for host in lab.hosts:
+        add_user(lab, host)
         save_bytecode(lab, host)
     with saved_archives(tmp_path_factory):
         yield

@@ -10,12 +10,21 @@ import hashlib
 import marshal
 import os
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 from ansible import constants
-from ansible._internal._templating._jinja_bits import AnsibleEnvironment, _TemplateCompileContext
 from ansible.plugins.callback import CallbackBase
 from ansible.plugins.loader import filter_loader, test_loader
+from ansible.release import __version__
+
+try:
+    from ansible._internal._templating._jinja_bits import AnsibleEnvironment, _TemplateCompileContext
+except ImportError:
+    # ansible-core 2.18 escapes backslashes before it compiles a template.
+    from ansible.template import AnsibleEnvironment
+
+    _TemplateCompileContext = None
 
 DOCUMENTATION = r"""
 name: kvm_preload
@@ -29,6 +38,8 @@ description:
   - Ansible compiles a template each time that it is used. This plugin saves the bytecode in the same directory.
 """
 
+_ESCAPED = SimpleNamespace(escape_backslashes=False)
+
 
 def save_templates(directory: Path) -> None:
     """Compile each template only once. Templates with their own Jinja settings are not saved."""
@@ -36,7 +47,7 @@ def save_templates(directory: Path) -> None:
     compile_template = environment_class.compile
 
     def load_or_compile(environment: Any, source: Any, *arguments: Any, **options: Any) -> Any:
-        context = _TemplateCompileContext.current(optional=True)
+        context = _TemplateCompileContext.current(optional=True) if _TemplateCompileContext else _ESCAPED
         if arguments or options or environment.overlayed or not context:
             return compile_template(environment, source, *arguments, **options)
         file = directory / hashlib.sha256(repr((source, context.escape_backslashes)).encode()).hexdigest()
@@ -60,7 +71,7 @@ class CallbackModule(CallbackBase):
     def v2_playbook_on_start(self, playbook: Any) -> None:
         # An installed collection has its own archives, because they contain its files.
         collections = hashlib.sha256(str(constants.config.get_config_value("COLLECTIONS_PATHS")).encode()).hexdigest()
-        archives = Path(os.environ["KVM_ARCHIVES"], collections)
+        archives = Path(os.environ["KVM_ARCHIVES"], __version__, collections)
         archives.mkdir(parents=True, exist_ok=True)
         Path(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache").symlink_to(archives)
         save_templates(archives)
