@@ -18,11 +18,13 @@ __storage_checked_pools: "{{ __storage_layout.checked if storage_check | bool el
 
 # Hosts of the cluster that take part in this run and have not failed, and those that have not reached the checks yet.
 __storage_active_hosts: "{{ storage_hosts | select('in', ansible_play_hosts) }}"
-__storage_unchecked_hosts: "{{ __storage_active_hosts | map('extract', hostvars) | selectattr('__storage_host_check', 'undefined') }}"
+__storage_unchecked_hosts: >-
+  {{ __storage_active_hosts | map('extract', hostvars) | selectattr('__storage_host_check', 'undefined') | map(attribute='inventory_hostname') }}
 
 # Probes of the first active host, also after it has failed. Hosts before it can have results of an earlier run of the role.
-__storage_probing_hosts: "{{ storage_hosts | map('extract', hostvars) | selectattr('__storage_written.probes', 'defined') }}"
-__storage_probes: "{{ __storage_probing_hosts | map(attribute='__storage_written.probes') | list | last | default([]) }}"
+__storage_probes: >-
+  {{ storage_hosts | map('extract', hostvars) | selectattr('__storage_written.probes', 'defined')
+     | map(attribute='__storage_written.probes') | list | last | default([]) }}
 
 # Directory for disk locks, or "" if the pool is not suitable.
 __storage_lock_directory: >-

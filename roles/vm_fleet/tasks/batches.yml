@@ -19,4 +19,4 @@
   loop_control:
     loop_var: __vm_fleet_batch
   vars:
-    __vm_fleet_turn: "{{ none }}"
+    __vm_fleet_turn: all

@@ -67,7 +67,7 @@
   ansible.builtin.import_tasks: converge.yml
   any_errors_fatal: true
   vars:
-    __vm_fleet_turn: "{{ none if ansible_check_mode else [] }}"
+    __vm_fleet_turn: "{{ 'all' if ansible_check_mode else [] }}"
 
 # Each turn ends on all hosts before the next one starts. This applies the start order across hosts.
 - name: Change the VMs of all hosts, turn by turn

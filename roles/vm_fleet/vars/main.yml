@@ -21,7 +21,8 @@ __vm_fleet_active_hosts: "{{ vm_fleet_hosts | select('in', ansible_play_hosts) }
 __vm_fleet_unavailable_hosts: "{{ vm_fleet_hosts | reject('in', ansible_play_hosts) }}"
 __vm_fleet_is_limited: "{{ vm_fleet_hosts is not subset(ansible_play_hosts_all) }}"
 # Hosts that have not reached the checks yet.
-__vm_fleet_unchecked_hosts: "{{ __vm_fleet_active_hosts | map('extract', hostvars) | selectattr('__vm_fleet_host_check', 'undefined') }}"
+__vm_fleet_unchecked_hosts: >-
+  {{ __vm_fleet_active_hosts | map('extract', hostvars) | selectattr('__vm_fleet_host_check', 'undefined') | map(attribute='inventory_hostname') }}
 
 # The listed VMs, and those of the VM pools.
 __vm_fleet_vms: >-
@@ -70,11 +71,11 @@ __vm_fleet_host_specs: >-
   {{ __vm_fleet_vms | selectattr('name', 'in', vm_fleet_placement[inventory_hostname])
      | map('dict2items') | map('rejectattr', 'key', 'eq', 'host') | map('items2dict') }}
 
-# Turns with changes on any host. In check mode, the module returns no turns. The last turn, none, applies all remaining changes.
+# Turns with changes on any host. In check mode, the module returns no turns. The last turn, 'all', applies all remaining changes.
 __vm_fleet_turns: >-
   {%- set planned = __vm_fleet_active_hosts | map('extract', hostvars) | selectattr('vm_fleet_result.turns', 'defined') -%}
   {%- set turns = planned | map(attribute='vm_fleet_result.turns') | flatten(levels=1) | unique | sort -%}
-  {{ ([] if __vm_fleet_repeated_starts else turns[:-1]) + [none] if turns else [] }}
+  {{ ([] if __vm_fleet_repeated_starts else turns[:-1]) + ['all'] if turns else [] }}
 
 # Every module call restarts these VMs, so all changes must be applied in one turn.
 __vm_fleet_repeated_starts: "{{ __vm_fleet_restarted_vms + (__vm_fleet_vms + [vm_fleet_defaults]) | selectattr('boot_once', 'defined') }}"

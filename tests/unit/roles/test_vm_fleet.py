@@ -198,8 +198,8 @@ TURNS: list[tuple[list[dict[str, Any]], list[Any]]] = [
     # check mode returns no turns
     ([{"vms": []}, {"vms": []}], []),
     ([{"turns": []}, {"turns": []}], []),
-    ([{"turns": [[1, 0]]}, {"turns": []}], [None]),
-    ([{"turns": [[1, 1], [1, 3]]}, {"turns": [[0, -2], [1, 1], [1, 2]]}], [[0, -2], [1, 1], [1, 2], None]),
+    ([{"turns": [[1, 0]]}, {"turns": []}], ["all"]),
+    ([{"turns": [[1, 1], [1, 3]]}, {"turns": [[0, -2], [1, 1], [1, 2]]}], [[0, -2], [1, 1], [1, 2], "all"]),
 ]
 
 
@@ -213,7 +213,7 @@ def test_turns_of_all_hosts_are_merged(results: list[dict[str, Any]], turns: lis
 def test_vms_are_restarted_only_once(options: dict[str, str]) -> None:
     hosts = {"h1": {"vm_fleet_result": {"turns": [[1, 1], [1, 2]]}}}
     for variables in ({"vm_fleet_defaults": options}, {"vm_fleet_vms": [{"name": "a", **options}]}):
-        assert internal_variables("h1", ("turns",), {"hostvars": hosts, **variables}, ("h1",)) == [[None]]
+        assert internal_variables("h1", ("turns",), {"hostvars": hosts, **variables}, ("h1",)) == [["all"]]
 
 
 RESTARTS = {"h1": ["7", "a"], "h2": ["b"]}
