@@ -71,7 +71,8 @@ argument_specs:
         default: 512
       ha_watchdog_maintenance:
         description: Whether the cluster leaves all VMs as they are, even after a failure. If not set, this is not changed.
-        type: bool
+        # ansible-core 2.18 rejects 'omit' for the type bool. The module checks the value.
+        type: raw
       ha_watchdog_uri:
         description: libvirt URI on each host. Only the default, C(qemu:///system), is accepted.
         type: str

@@ -61,12 +61,13 @@ argument_specs:
         description: Evacuate and reboot hosts one after the other if kernel settings require it.
         type: bool
         default: false
+      # ansible-core 2.18 rejects 'omit' for the type bool. The modules check these two values.
       host_onboarding_exporters:
-        description: Run the Prometheus exporters. If not set, the profile C(standard) runs them on Debian and Ubuntu.
-        type: bool
+        description: Whether to run the Prometheus exporters. If not set, the profile C(standard) runs them on Debian and Ubuntu.
+        type: raw
       host_onboarding_cockpit:
-        description: Run the web interface Cockpit with its Machines page.
-        type: bool
+        description: Whether to run the web interface Cockpit with its Machines page.
+        type: raw
       host_onboarding_firewall:
         description: Restrict the management and migration ports to the hosts of the cluster. C(false) deletes these rules.
         type: bool
