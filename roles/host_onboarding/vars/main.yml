@@ -17,6 +17,9 @@ __host_onboarding_errors: >-
   {%- elif host_onboarding_retire_host and host_onboarding_retire_host not in ansible_play_hosts_all -%}
   {{ ["'" ~ host_onboarding_retire_host ~ "' is not a host of this play. Set host_onboarding_retire_host (kvm_retire_host for the playbook) "
       'to one of: ' ~ ansible_play_hosts_all | join(', ')] }}
+  {%- elif awx_job_id is defined and host_onboarding_certificates | bool and host_onboarding_ca_host in ['localhost', '127.0.0.1', '::1'] -%}
+  {{ ['Certificate authority: its key would be stored in the container of this AWX job, which is deleted afterwards; set '
+      'host_onboarding_ca_host (kvm_ca_host for the playbooks) to a persistent host of the inventory.'] }}
   {%- else -%}
   {{ query('kvmops.datacenter.variable_errors') }}
   {%- endif -%}

@@ -72,6 +72,14 @@ def test_every_job_template_has_a_test() -> None:
     assert {name for name in JOB_TEMPLATES if f"test_{name}" not in globals()} == TESTED_ELSEWHERE
 
 
+@pytest.mark.parametrize("name", ["onboard", "site"])
+def test_job_does_not_create_an_authority_in_its_container(jobs: Jobs, tmp_path: Path, name: str) -> None:
+    """AWX sets awx_job_id in each job."""
+    job = jobs.run(name, {}, FIRST, SECOND, code=2, awx_job_id=1, kvm_ca_directory=str(tmp_path / "ca"))
+    assert "(kvm_ca_host for the playbooks) to a persistent host" in " ".join(job.output.split())
+    assert (job.changed, (tmp_path / "ca").exists()) == ({FIRST: 0, SECOND: 0}, False)
+
+
 def test_storage(jobs: Jobs, lab: Lab) -> None:
     jobs.run("storage", {"kvm_check_storage": "false"}, FIRST, kvm_pools=[POOL])
     assert NAME in lab.libvirt(FIRST).listStoragePools()

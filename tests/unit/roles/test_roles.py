@@ -112,7 +112,7 @@ def validation_error(role: str, **variables: Any) -> str:
         for folder in ("tasks", "defaults", "vars")
     )
     play = {f"ansible_play_{suffix}": ["h1", "h2"] for suffix in ("hosts", "hosts_all", "batch")}
-    hostvars: dict[str, Any] = {host: {f"__{role}_host_check": {}} for host in ("h1", "h2")}
+    hostvars: dict[str, Any] = {host: {"inventory_hostname": host, f"__{role}_host_check": {}} for host in ("h1", "h2")}
     host = {"inventory_hostname": "h1", "hostvars": hostvars}
     templar = Templar(loader, variables={**defaults, **REQUIRED, **play, **host, **variables, **internal})
     for task in takewhile(lambda task: "ansible.builtin.fail" in task, tasks):
@@ -156,10 +156,13 @@ ERRORS: list[tuple[str, dict[str, Any], str]] = [
     ("vm_fleet", {"inventory_hostname": "h2"}, "The role vm_fleet compares all hosts of a cluster"),
     (
         "vm_fleet",
-        {"hostvars": {"h1": {"__vm_fleet_host_check": {}}, "h2": {}}},
+        {"hostvars": {"h1": {"__vm_fleet_host_check": {}}, "h2": {"inventory_hostname": "h2"}}},
         "The role vm_fleet compares all hosts of a cluster",
     ),
     ("host_onboarding", {"host_onboarding_renew_days": "365"}, "host_onboarding_renew_days 365 is out of range."),
+    ("host_onboarding", {"awx_job_id": 1}, "Certificate authority: its key would be stored in the container"),
+    ("host_onboarding", {"awx_job_id": 1, "host_onboarding_ca_host": "admin"}, ""),
+    ("host_onboarding", {"awx_job_id": 1, "host_onboarding_certificates": "false"}, ""),
     ("host_onboarding", {"ansible_play_batch": ["h1"]}, "The role host_onboarding exchanges keys"),
     ("host_onboarding", {"host_onboarding_retire_host": "h9"}, "'h9' is not a host of this play."),
     (
