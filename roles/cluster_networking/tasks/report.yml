@@ -16,7 +16,8 @@
         dest: "{{ cluster_networking_diagram | expanduser | realpath }}"
         mode: "0644"
       delegate_to: localhost
-      become: false
+      vars:
+        ansible_become: false
       when: inventory_hostname == __cluster_networking_active_hosts[0]
 
 - name: Verify the logical networks
