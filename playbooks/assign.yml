@@ -9,6 +9,9 @@
     kvm_assign_selected_users: "{{ [kvm_assign_users | default([])] | flatten | join(',') | split(',') | map('trim') | select }}"
     kvm_assign_found_vms: "{{ vm_fleet_result.vms | default([]) | selectattr('owner', 'defined') | selectattr('owner', 'in', kvm_assign_selected_users) }}"
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Manage the VMs of the pools
       ansible.builtin.import_role:
         name: kvmops.datacenter.vm_fleet

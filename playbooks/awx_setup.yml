@@ -5,9 +5,14 @@
   gather_facts: false
   vars_files: [vars/awx.yml]
   vars:
+    # sudo would remove the environment variables with the URL and the token of AWX.
+    ansible_become: false
     __awx_name: "{{ kvm_awx_name | default('kvm') }}"
     __awx_organization: "{{ kvm_awx_organization | default('Default') }}"
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Check the variables
       ansible.builtin.fail:
         msg: >-

@@ -4,6 +4,9 @@
   hosts: "{{ kvm_only_guests | default('all') }},&kvm_guests,&state_running"
   gather_facts: false
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Gather the facts of guests with roles
       ansible.builtin.gather_facts:
       when: kvm_guest_roles | default([]) | length > 0

@@ -5,6 +5,9 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Check the cluster and its fence devices
       kvmops.datacenter.kvm_ha_drill:
         phase: prepare

@@ -5,6 +5,9 @@
   gather_facts: false
   tags: [ha]
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Skip hosts without high availability, and hosts without libvirt in check mode
       ansible.builtin.meta: end_host
       when: >-
@@ -26,7 +29,8 @@
         ha_watchdog_addresses: "{{ kvm_ha_addresses | default([]) }}"
         ha_watchdog_fence_devices: "{{ kvm_ha_fence_devices | default([]) }}"
         ha_watchdog_without_fencing: "{{ kvm_ha_without_fencing | default(false) }}"
-        ha_watchdog_quorum_device: "{{ kvm_ha_quorum_device | default(omit) }}"
+        # ansible-core 2.18 would convert null to an empty string, which removes the device.
+        ha_watchdog_quorum_device: "{{ omit if kvm_ha_quorum_device | default(none) is none else kvm_ha_quorum_device }}"
         ha_watchdog_watchdog: "{{ kvm_ha_watchdog | default('auto') }}"
         ha_watchdog_sbd: "{{ kvm_ha_sbd | default(false) }}"
         ha_watchdog_sbd_disks: "{{ kvm_ha_sbd_disks | default([]) }}"

@@ -4,6 +4,9 @@
   hosts: kvm_hosts
   gather_facts: false
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Migrate the VMs
       ansible.builtin.import_role:
         name: kvmops.datacenter.host_maintenance

@@ -5,6 +5,9 @@
   gather_facts: false
   tags: [networks]
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Skip hosts without libvirt in check mode
       ansible.builtin.meta: end_host
       when: host_onboarding_result_bare | default(false)

@@ -5,6 +5,9 @@
   gather_facts: false
   tags: [hosts]
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Skip hosts that are set up by other means
       ansible.builtin.meta: end_host
       when: not kvm_manage_hosts | default(true) | bool

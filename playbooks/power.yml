@@ -24,6 +24,9 @@
       {{ kvm_power_groups | select('in', kvm_power_hosts) | select('in', ansible_play_hosts)
          if kvm_power_include_hosts | default(false) | bool else [] }}
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Read the VMs
       kvmops.datacenter.kvm_vm_info:
         addresses: false
@@ -67,17 +70,9 @@
         creates: /run/nologin
       when: kvm_power_state == 'stopped' and inventory_hostname in kvm_power_selected_hosts
 
-    - name: Reboot the hosts one after the other
-      ansible.builtin.reboot:
-        # Waits until libvirt and the storage have started.
-        test_command: systemctl is-system-running --wait | grep -E 'running|degraded'
-      delegate_to: "{{ item }}"
-      loop: "{{ kvm_power_selected_hosts }}"
-      loop_control:
-        # Others must not stop as well.
-        break_when: kvm_power_reboot is failed or kvm_power_reboot is unreachable
-      register: kvm_power_reboot
-      run_once: true
+    # An import would be a syntax error for an old ansible-core, which would hide the result of the first task.
+    - name: Reboot the hosts
+      ansible.builtin.include_tasks: tasks/reboot_hosts.yml
       when: kvm_power_state == 'restarted'
 
     - name: Wait until hosts with high availability have joined their cluster

@@ -12,6 +12,9 @@
          + kvm_provision_first | map('extract', hostvars, 'template_library_result_templates') | select('defined') }}
     kvm_provision_first: "{{ (kvm_provision_hosts | select('in', ansible_play_hosts))[:1] }}"
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Skip hosts without libvirt in check mode
       ansible.builtin.meta: end_host
       when: host_onboarding_result_bare | default(false)

@@ -4,6 +4,9 @@
   hosts: "{{ kvm_only_hosts | default('kvm_hosts') }}"
   gather_facts: false
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Read the hosts
       kvmops.datacenter.kvm_host_info:
         uri: "{{ kvm_uri | default(omit) }}"

@@ -4,6 +4,9 @@
   hosts: kvm_hosts
   gather_facts: false
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Check names of variables and options before anything is changed
       ansible.builtin.fail:
         msg: "{{ kvm_site_errors | join(' ') }}"

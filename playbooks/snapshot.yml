@@ -22,6 +22,9 @@
       {%- endfor -%}
       {{ names }}
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Read the VMs
       kvmops.datacenter.kvm_vm_info:
         addresses: false

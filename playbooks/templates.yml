@@ -8,6 +8,9 @@
     # The list can also be text with commas.
     kvm_templates_to_manage: "{{ [kvm_only_templates | default([])] | flatten | join(',') | split(',') | map('trim') | select }}"
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Skip hosts without libvirt in check mode
       ansible.builtin.meta: end_host
       when: host_onboarding_result_bare | default(false)

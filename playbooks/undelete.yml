@@ -4,6 +4,9 @@
   hosts: kvm_hosts
   gather_facts: false
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Read the trash
       kvmops.datacenter.kvm_trash:
         uri: "{{ kvm_uri | default(omit) }}"

@@ -4,6 +4,9 @@
   hosts: kvm_hosts
   gather_facts: false
   tasks:
+    - name: Check the control node
+      ansible.builtin.import_tasks: tasks/check_ansible.yml
+
     - name: Read the VMs
       kvmops.datacenter.kvm_vm_info:
         addresses: false

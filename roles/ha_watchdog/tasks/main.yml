@@ -4,6 +4,10 @@
     msg: "{{ __ha_watchdog_errors | join(' ') }}"
   when: __ha_watchdog_errors | length > 0
 
+# An old ansible-core cannot parse quorum_device.yml.
+- name: Check the control node
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/check_ansible.yml
+
 - name: Share the variables with the other hosts
   ansible.builtin.set_fact:
     __ha_watchdog_devices: "{{ ha_watchdog_fence_devices | map('combine', {'host': inventory_hostname}) }}"
@@ -23,7 +27,7 @@
     cluster_name: "{{ ha_watchdog_name }}"
     profile: "{{ ha_watchdog_profile }}"
     timeouts: "{{ ha_watchdog_timeouts }}"
-    quorum_device: "{{ ha_watchdog_quorum_device | default(omit) }}"
+    quorum_device: "{{ omit if ha_watchdog_quorum_device | default(none) is none else ha_watchdog_quorum_device }}"
     without_fencing: "{{ ha_watchdog_without_fencing }}"
     watchdog: "{{ ha_watchdog_watchdog }}"
     sbd: "{{ ha_watchdog_sbd }}"

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from tests.integration.playbooks.running import play
+from tests.integration.support.lab import Lab
 from tests.integration.support.vms import Vm
 
 
@@ -18,3 +19,11 @@ def test_transient_vm_is_restarted(vm: Vm) -> None:
     assert result.code == 0, result.output
     assert (vm.domain.UUIDString(), vm.domain.isActive()) == (uuid, 1)
     assert vm.domain.ID() != process
+
+
+def test_host_is_rebooted(lab: Lab) -> None:
+    boot_id = ("cat", "/proc/sys/kernel/random/boot_id")
+    before = {host: lab.exec(host, *boot_id) for host in lab.hosts}
+    result = play("power", {"kvm_power_vms": "h3", "kvm_power_state": "restarted", "kvm_power_include_hosts": True})
+    assert result.code == 0, result.output
+    assert [host for host in lab.hosts if lab.exec(host, *boot_id) != before[host]] == ["h3"]

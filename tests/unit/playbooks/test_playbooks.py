@@ -36,7 +36,7 @@ def test_site_imports_the_other_playbooks() -> None:
 
 def test_tags_of_site() -> None:
     checks, *imports = yaml.safe_load((ROOT / "playbooks" / "site.yml").read_text())
-    assert [task["tags"] for task in checks["tasks"]] == [["always"]]
+    assert checks["tasks"][-1]["tags"] == ["always"]
     files = [ROOT / "playbooks" / play["ansible.builtin.import_playbook"] for play in imports]
     assert [play["tags"] for file in files for play in yaml.safe_load(file.read_text())] == [
         ["hosts"],

@@ -1,0 +1,72 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Playbooks and roles work with the oldest supported ansible-core, and refuse older versions.
+
+ansible-core 2.18 renders each template as text, and reads it back if it looks like a list, a dictionary, or a boolean.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+from ansible.parsing.dataloader import DataLoader
+from ansible.template import Templar, trust_as_template
+
+from tools.bootstrap import OLDEST_REQUIREMENTS, OLDEST_VENV, ROOT
+
+MAJOR, MINOR = map(int, re.findall(r'requires_ansible: ">=(\d+)\.(\d+)', (ROOT / "meta/runtime.yml").read_text())[0])
+PLAYBOOKS = sorted(ROOT.glob("playbooks/*.yml"))
+CHECK = "tasks/check_ansible.yml"
+# Ends of expressions whose value does not survive the conversion to text.
+LOST_VALUES = {
+    "none becomes ''": r"(\{\{-?|else) none (if|-?\}\})|default\(none\) -?\}\}",
+    "hostvars become text": r"map\('extract', hostvars\)( \| ((select|reject)attr\([^()]*\)|list))* -?\}\}",
+}
+
+
+def test_tests_install_the_oldest_supported_version() -> None:
+    assert f"\nansible-core=={MAJOR}.{MINOR}." in (ROOT / OLDEST_REQUIREMENTS).read_text()
+
+
+@pytest.mark.parametrize("problem", LOST_VALUES)
+def test_templates_only_return_values_that_survive_as_text(problem: str) -> None:
+    files = [*ROOT.glob("playbooks/**/*.yml"), *ROOT.glob("roles/*/*/*.yml")]
+    assert [file for file in files if re.search(LOST_VALUES[problem], " ".join(file.read_text().split()))] == []
+
+
+def test_roles_accept_the_defaults_of_the_playbooks(tmp_path: Path) -> None:
+    """ansible-core 2.18 validates the placeholder of omit as a value. No task with the tag always uses the host."""
+    names = [file.stem for file in PLAYBOOKS if "import_role" in file.read_text()]
+    variables = {"kvm_ha": True, "kvm_power_state": "running", "kvm_power_info": {"vms": []}}
+    inventory = tmp_path / "hosts.json"
+    inventory.write_text(json.dumps({"kvm_hosts": {"hosts": {"h1": {"ansible_connection": "local", **variables}}}}))
+    playbooks = [f"kvmops.datacenter.{name}" for name in names]
+    command = [OLDEST_VENV / "bin" / "ansible-playbook", f"--inventory={inventory}", "--check", "--tags=always"]
+    process = subprocess.run([*command, *playbooks], input="", capture_output=True, text=True, check=False)
+    assert process.returncode == 0, process.stdout + process.stderr
+    validated = set(re.findall(r"(\w+) : Validating arguments.*\nok", process.stdout))
+    assert validated == {role.name for role in ROOT.glob("roles/*")}
+
+
+@pytest.mark.parametrize("playbook", PLAYBOOKS, ids=lambda path: path.stem)
+def test_playbook_checks_the_version_first(playbook: Path) -> None:
+    """With break_when, ansible-core 2.17 would reject the playbook before its first task."""
+    assert yaml.safe_load(playbook.read_text())[0]["tasks"][0]["ansible.builtin.import_tasks"] == CHECK
+    assert "break_when" not in playbook.read_text()
+
+
+@pytest.mark.parametrize(
+    ("major", "minor", "refused"),
+    [(MAJOR, 9, True), (MAJOR, MINOR - 1, True), (MAJOR, MINOR, False), (MAJOR + 1, 0, False)],
+)
+def test_older_versions_are_refused(major: int, minor: int, refused: bool) -> None:
+    (task,) = yaml.safe_load((ROOT / "playbooks" / CHECK).read_text())
+    templar = Templar(DataLoader(), variables={"ansible_version": {"major": major, "minor": minor}})
+    assert templar.evaluate_conditional(trust_as_template(task["when"])) is refused
+    assert f"needs {MAJOR}.{MINOR} or newer; upgrade" in task["ansible.builtin.fail"]["msg"]
