@@ -18,6 +18,7 @@ class FakeAwx(HTTPServer):
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
+        self.prefix = "/api/"
         self.objects: list[Object] = [{}]
         self._create("organizations", {"name": "Default"})
         self._create("credential_types", {"name": "Machine"})
@@ -30,7 +31,9 @@ class FakeAwx(HTTPServer):
     def respond(self, method: str, url: str, body: Object) -> tuple[int, Object]:
         """Return the status and the body of the response to a request."""
         parts = urlsplit(url)
-        endpoint, *path = parts.path.removeprefix("/api/v2/").strip("/").split("/")
+        if not parts.path.startswith(f"{self.prefix}v2/"):
+            return 404, {"detail": "Not found."}
+        endpoint, *path = parts.path.removeprefix(f"{self.prefix}v2/").strip("/").split("/")
         if not path and method == "GET":
             return 200, _page(self.find(endpoint, **dict(parse_qsl(parts.query))))
         if not path:
@@ -78,6 +81,6 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_response_only(status)
         self.end_headers()
         if body:
-            self.wfile.write(json.dumps(body).encode())
+            self.wfile.write(json.dumps(body).replace("/api/", self.server.prefix).encode())
 
     do_GET = do_POST = do_PATCH = _respond

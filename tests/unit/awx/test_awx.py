@@ -10,6 +10,7 @@ import re
 import shutil
 import subprocess
 import sys
+import sysconfig
 import threading
 from collections.abc import Iterator
 from pathlib import Path
@@ -21,6 +22,7 @@ from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables impor
 
 from tests.integration.support.job_templates import JOB_TEMPLATES, survey_variables
 from tests.unit.awx.fake_awx import FakeAwx
+from tools.bootstrap import OLDEST_VENV
 from tools.link import ROOT
 
 PAGE = (ROOT / "docs" / "awx.md").read_text()
@@ -38,7 +40,7 @@ def run(command: str, directory: Path, code: int = 0, **variables: str) -> str:
     """Run a command in a directory, which is also the home directory, and return its output."""
     program, *arguments = (word.replace("PATH_OF_THE_CHECKOUT", str(ROOT)) for word in command.split())
     process = subprocess.run(
-        [Path(sys.executable).with_name(program), *arguments],
+        [Path(sys.executable).parent / program, *arguments],
         cwd=directory,
         env={**os.environ, "HOME": str(directory), "ANSIBLE_PIPELINING": "1", **variables},
         input="",
@@ -50,12 +52,12 @@ def run(command: str, directory: Path, code: int = 0, **variables: str) -> str:
     return process.stdout
 
 
-def set_up(awx: FakeAwx, home: Path) -> str:
+def set_up(awx: FakeAwx, home: Path, programs: str = "", **variables: str) -> str:
     """Run the playbook. As on the lab hosts, the archives and the bytecode of modules are only created once."""
     cache = (SUPPORT / "usercustomize.py").read_text()
     (home / "sitecustomize.py").write_text(f"{cache}FOLDER = '{home}/bytecode'\n")
     return run(
-        f"{SETUP} -vvv",
+        f"{programs}{SETUP} -vvv",
         home,
         CONTROLLER_HOST=f"http://127.0.0.1:{awx.server_port}",
         CONTROLLER_OAUTH_TOKEN="fake-token",
@@ -67,6 +69,7 @@ def set_up(awx: FakeAwx, home: Path) -> str:
         ANSIBLE_CALLBACKS_ENABLED="kvm_preload",
         KVM_ARCHIVES=str(home / "archives"),
         PYTHONPATH=str(home),
+        **variables,
     )
 
 
@@ -107,12 +110,20 @@ def test_setup_requires_the_key(home: Path) -> None:
 
 
 def test_setup_creates_all_objects_once(awx: FakeAwx, home: Path) -> None:
-    assert KEY.strip() not in set_up(awx, home)
+    """Runs are slow, so the first one also covers the API of Automation Platform and the oldest ansible-core."""
+    awx.prefix = "/api/controller/"
+    prefix = dict(re.findall(r"^    export (\w+)=(.*)$", PAGE, re.MULTILINE))
+    # The collection awx.awx is not in the environment of the oldest ansible-core.
+    collections = os.pathsep.join([os.environ["ANSIBLE_COLLECTIONS_PATH"], sysconfig.get_path("purelib")])
+    assert KEY.strip() not in set_up(awx, home, f"{OLDEST_VENV}/bin/", ANSIBLE_COLLECTIONS_PATH=collections, **prefix)
     assert_job_templates(awx)
     assert_choices(awx)
     assert_inventory_source(awx)
     assert_workflow_and_schedules(awx)
-    assert " changed=0 " in set_up(awx, home)
+    awx.prefix = "/api/"
+    output = set_up(awx, home)
+    assert " changed=0 " in output
+    assert KEY.strip() not in output
 
 
 def assert_job_templates(awx: FakeAwx) -> None:
