@@ -67,7 +67,7 @@ def report(results: Results) -> str:
     """Return a table of the stages, the names of failed tests, and the line `N passed, M failed`."""
     total = sum((counts for _seconds, counts in results.values()), Counts())
     rows = [
-        f"{name:<14}{seconds:>9.1f} s{counts.passed:>8} passed{len(counts.failed):>6} failed"
+        f"{name:<17}{seconds:>9.1f} s{counts.passed:>8} passed{len(counts.failed):>6} failed"
         for name, (seconds, counts) in results.items()
     ]
     failures = [f"FAILED {name}: {test}" for name, (_seconds, counts) in results.items() for test in counts.failed]

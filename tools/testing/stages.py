@@ -27,6 +27,10 @@ SOAK_SEEDS = range(1, 11)
 SOAK_GUESTS = "12"
 # The stage soak also runs the random ones.
 SLOW_HA = ("-m", "soak", "-k", "not test_random_partition")
+PLAYBOOKS = "tests/integration/playbooks"
+# See tests/integration/support/control_node.py.
+INSTALLED = ("--archive", "--become")
+OLDEST = ("--oldest-ansible", *INSTALLED)
 
 
 def shell_scripts(root: Path) -> list[str]:
@@ -83,12 +87,13 @@ def tests(directory: str, *arguments: str) -> Callable[[Runner], Counts]:
     return lambda runner: pytest(runner, directory, *arguments)
 
 
-def on_labs(*directories: str) -> Callable[[Runner], Counts]:
+def on_labs(*arguments: str, log: str = "") -> Callable[[Runner], Counts]:
     """Return a stage that runs tests in parallel. Each worker has its own lab.
 
     Files start in the given order, so that the longest ones do not run alone at the end.
     """
-    return tests(*directories, "-n", str(len(LABS)), "--dist", "loadfile", "--no-loadscope-reorder")
+    parallel = ("-n", str(len(LABS)), "--dist", "loadfile", "--no-loadscope-reorder")
+    return lambda runner: pytest(runner, *arguments, *parallel, log=log)
 
 
 def soak(runner: Runner) -> Counts:
@@ -137,6 +142,14 @@ def ha(runner: Runner) -> Counts:
     return pytest(runner, "tests/ha", *(() if runner.quick else ("-m", "not soak")), KVMOPS_LAB_NAME=LABS[1])
 
 
+def hosts_oldest(runner: Runner) -> Counts:
+    """Run the playbooks that change hosts with the oldest ansible-core, in their tests of the quick tier."""
+    total = Counts()
+    for name in ("onboarding", "networks", "ha"):
+        total += pytest(runner, *quick.select([f"tests/{name}"], quick.listed()), *OLDEST, log=f"tests-{name}-oldest")
+    return total
+
+
 def molecule(runner: Runner) -> Counts:
     """Run all Molecule scenarios. They share a lab, which the scenario `default` starts and stops.
 
@@ -168,6 +181,9 @@ STAGES: dict[str, Callable[[Runner], Counts]] = {
     "integration": on_labs(
         "tests/faults", *(f"tests/integration/{name}" for name in ("playbooks", "inventory", "modules"))
     ),
+    "site-oldest": tests("tests/installed", *OLDEST),
+    "playbooks-oldest": on_labs(PLAYBOOKS, "tests/integration/inventory", *OLDEST, log="tests-playbooks-oldest"),
+    "playbooks-newest": on_labs(PLAYBOOKS, *INSTALLED, log="tests-playbooks-newest"),
     "faults": tests("tests/faults"),
     "property": tests("tests/property", "-n", "2"),
     "sequences": tests(SEQUENCES, "-n", "2", "--dist", "loadfile"),
@@ -175,6 +191,7 @@ STAGES: dict[str, Callable[[Runner], Counts]] = {
     "molecule": molecule,
     "onboarding": tests("tests/onboarding"),
     "platforms": tests("tests/platforms"),
+    "hosts-oldest": hosts_oldest,
     "lab-lifecycle": tests("tests/lab_lifecycle"),
     "networks": lambda runner: pytest(runner, "tests/networks", KVMOPS_LAB_NAME=LABS[1]),
     "ha": ha,
@@ -188,13 +205,24 @@ STAGES: dict[str, Callable[[Runner], Counts]] = {
 }
 # The stage integration contains the fault tests.
 EVERYTHING = tuple(name for name in STAGES if name not in {"benchmarks", "faults", "soak"})
-ONLY_IN_FULL_TIER = frozenset({"lab-reset", "molecule", "lab-lifecycle", "ha-slow", "vm-hosts"})
+ONLY_IN_FULL_TIER = frozenset(
+    {
+        "lab-reset",
+        "molecule",
+        "lab-lifecycle",
+        "ha-slow",
+        "vm-hosts",
+        "playbooks-oldest",
+        "playbooks-newest",
+        "hosts-oldest",
+    }
+)
 QUICK = tuple(name for name in EVERYTHING if name not in ONLY_IN_FULL_TIER)
 WITHOUT_LAB = frozenset({"lint", "sanity", "unit"})
 EXCLUSIVE = frozenset({"benchmarks"})
 # These start and stop their own labs. Those that use the second lab run beside the others.
 OTHER_LAB = ("networks", "ha", "ha-slow")
-OWN_LAB = (*OTHER_LAB, "lab-lifecycle", "molecule", "onboarding", "platforms")
+OWN_LAB = (*OTHER_LAB, "lab-lifecycle", "molecule", "onboarding", "platforms", "hosts-oldest")
 # These wait for all other stages with a lab. Emulated hosts need both cores.
 LAST = ("vm-hosts", "coverage")
 # All other stages use the labs of the stage lab-up.
