@@ -17,10 +17,13 @@ from typing import Any
 import yaml
 
 from tests.integration.playbooks.running import ANSIBLE, ROOT
-from tests.integration.support.lab import Lab
+from tests.integration.support.lab import SSH, Lab
 from tests.integration.support.saved_modules import add_user, save_bytecode
 
-LAB_VARIABLES = yaml.safe_load((ROOT / "inventories/lab/hosts.yml").read_text())["kvm_hosts"]["vars"]
+LAB_VARIABLES = {
+    **yaml.safe_load((ROOT / "inventories/lab/hosts.yml").read_text())["kvm_hosts"]["vars"],
+    "ansible_ssh_common_args": f"-F {SSH}_config",
+}
 UNCHANGED = {"h1": 0, "h2": 0, "h3": 0}
 VM = "web01"
 
