@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
+from ansible.errors import AnsibleActionFail, AnsibleError
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
@@ -50,7 +50,8 @@ class ActionModule(ActionBase):
             time.sleep(0 if request["confirm"] else 2)
             try:
                 answer = self._module(trial=request)
-            except AnsibleConnectionFailure as failure:
+            except AnsibleError as failure:
+                # With become, ansible-core 2.18 does not report a timeout as AnsibleConnectionFailure.
                 answer = {"msg": str(failure)}
             error = answer.get("msg", error)
             yield answer.get("host", {"trial": {}})
