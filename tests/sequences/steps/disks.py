@@ -122,8 +122,10 @@ def eject_and_delete_iso(world):
     vm = world.vm(lambda vm: vm.power != "saved")
     path = world.pick.one(path for path in world.view(vm)["config"]["media"] if path.startswith("/srv/media"))
     change_vm(world, vm, cdroms=[{"name": "sdg", "path": ""}])
-    world.log.append(f"rm {path}")
-    vm.host.remove(path)
+    # A clone can have the same medium.
+    if not any(path in files_of(world.view(other)) for other in world.vms.values() if other is not vm):
+        world.log.append(f"rm {path}")
+        vm.host.remove(path)
 
 
 @step(0.5)
