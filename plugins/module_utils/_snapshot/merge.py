@@ -175,7 +175,15 @@ def _remove_from_definitions(host: Hypervisor, vm: VmWithSnapshots, image: str, 
         return bool(layers)
 
     config = config_of(vm.domain)
-    if remove_in(config):
+    has_changed = remove_in(config)
+    # A disk can have become transient since its overlay was added. libvirt only supports that for the type "file".
+    for disk in config.xpath("devices/disk[transient][@type='volume']"):
+        if vm.image_of(disk) == vm.image_of(backing.path):
+            disk.set("type", "file")
+            disk.find("source").attrib.clear()
+            disk.find("source").set("file", backing.path)
+            has_changed = True
+    if has_changed:
         host.connection.defineXML(to_xml(config))
     for snapshot in vm.snapshots:
         if remove_in(snapshot.xml):

@@ -382,6 +382,19 @@ def test_merge_waits_while_a_stateless_vm_runs(marked):
     assert (marked.files(), marked.read()) == (["root"], 1)
 
 
+@pytest.mark.parametrize("running", [False, True])
+def test_stateless_vm_starts_after_a_merge_into_a_disk_of_the_type_volume(marked, running):
+    marked.image("root")
+    marked.define(disk((marked.pool, "root")), start=running)
+    marked.snapshot("s1")
+    marked.write(1)
+    marked.ensure(stateless=True)
+    marked.snapshot("s1", "absent")
+    marked.ensure(state="stopped", force=True, timeout=0)
+    assert marked.read() == 1
+    marked.ensure(state="running")
+
+
 def test_interrupted_deletion_in_a_journal_of_format_2_is_completed(marked):
     """Its entries have no attribute `keep`, and the names of its files contain that of the snapshot."""
     base, memory = marked.image("root"), f"{marked.name}.s1.memory"
