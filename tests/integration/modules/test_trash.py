@@ -258,8 +258,8 @@ def test_killed_restore_is_completed(marked, call):
 
 def test_variables_in_a_pool_come_back(marked):
     variables = f"{marked.directory}/variables"
-    loader = "<loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE.fd</loader>"
-    marked.sh("cp", "/usr/share/OVMF/OVMF_VARS.fd", variables)
+    loader = "<loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE_4M.fd</loader>"
+    marked.sh("cp", "/usr/share/OVMF/OVMF_VARS_4M.fd", variables)
     marked.define(disk(marked.image("root")), boot=f"{loader}<nvram>{variables}</nvram>")
     digest = marked.digest(variables)
     marked.delete()
