@@ -12,27 +12,23 @@ from ..._core.errors import ValidationError
 from ..._core.field_types import PatternText, Text
 from .fields import AbsolutePath, PropertyGroup, vm_label
 
-_VERSIONED = re.compile(r"(.+?)-(?:\d+(?:\.\d+)+|rhel[\d.]+|[a-z]+(?:-hpb)?)")
-# Machine types whose versioned names do not start with their alias. Source: `virsh capabilities`.
-_ALIASES = {"pc-i440fx": "pc", "pc-q35": "q35", "pc": "pc"}
-# Machine types without versions.
-_UNVERSIONED = ("s390-ccw-virtio", "xenfv", "isapc")
+# Distributions append their own versions to these names, such as -rhel9.2.0 or -noble-v2.
+_VERSIONED = re.compile(r"(pc-q35|pc|virt|pseries|s390-ccw-virtio)-.+|(.+)-\d+(?:\.\d+)+")
+# Other names for the latest version of a machine type. Source: `virsh capabilities`.
+_ALIASES = {"ubuntu": "pc", "ubuntu-q35": "q35"}
 
 
 def family_of(machine: str) -> str:
     """Return a machine type without its version: "q35" for "pc-q35-7.2", "pc" for "pc-i440fx-rhel7.6.0"."""
-    if machine in _UNVERSIONED:
-        return machine
     match = _VERSIONED.fullmatch(machine)
-    name = match[1] if match else machine
-    return _ALIASES.get(name, name)
+    return (match[1] or match[2]).removeprefix("pc-") if match else _ALIASES.get(machine, machine)
 
 
 class MachineType(PatternText):
     """Machine type. A name without a version, such as q35, matches all its versions."""
 
     def matches(self, current: Any, desired: Any) -> bool:
-        return current == desired or (current is not None and family_of(current) == desired)
+        return current == desired or (current is not None and family_of(current) == _ALIASES.get(desired, desired))
 
     def write(self, node: Any, value: Any) -> None:
         """Change the version. Raise ValidationError for a different machine type."""

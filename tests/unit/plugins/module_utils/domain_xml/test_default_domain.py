@@ -19,7 +19,10 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.defa
 from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.domain_properties import (
     DomainProperties,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.machine_type import family_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.machine_type import (
+    Machine,
+    family_of,
+)
 from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.vcpus_memory import memory_max_of
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes import DefineVm
 
@@ -37,7 +40,15 @@ Params = dict[str, Any]
         ("pc-i440fx-rhel7.6.0", "pc"),
         ("pc-i440fx-jammy", "pc"),
         ("pc-i440fx-jammy-hpb", "pc"),
+        ("pc-i440fx-noble-v2", "pc"),
         ("pc-1.3", "pc"),
+        ("ubuntu", "pc"),
+        ("ubuntu-q35", "q35"),
+        ("pc-q35-noble-v2", "q35"),
+        ("pc-q35-mantic-hpb-maxcpus", "q35"),
+        ("s390-ccw-virtio-noble", "s390-ccw-virtio"),
+        ("xenfv-4.2", "xenfv"),
+        ("sbsa-ref", "sbsa-ref"),
         ("q35", "q35"),
         ("pc-q35-7.2", "q35"),
         ("pc-q35-rhel9.2.0", "q35"),
@@ -54,6 +65,20 @@ Params = dict[str, Any]
 )
 def test_family_of(machine_type: str, family: str) -> None:
     assert family_of(machine_type) == family
+
+
+@pytest.mark.parametrize(
+    ("current", "desired", "matches"),
+    [
+        ("pc-q35-noble-v2", "q35", True),
+        ("pc-q35-noble-v2", "ubuntu-q35", True),
+        ("pc-i440fx-noble-v2", "ubuntu", True),
+        ("pc-i440fx-noble-v2", "ubuntu-q35", False),
+        ("pc-q35-noble", "pc-q35-noble-v2", False),
+    ],
+)
+def test_alias_matches_all_versions(current: str, desired: str, matches: bool) -> None:
+    assert Machine.machine.matches(current, desired) == matches
 
 
 def host(*guests: str) -> str:
