@@ -190,14 +190,29 @@ def test_other_devices(vm: Vm) -> None:
 def test_hotplug_watchdog(vm: Vm) -> None:
     vm.ensure(**BARE, state="paused")
     # a q35 machine only has a suitable slot if it was started with one
-    assert vm.ensure(watchdog={})["restart_required"] == ["watchdog is not attached yet"]
-    assert vm.ensure(watchdog={})["restart_required"] == ["watchdog is not attached yet"]
+    assert vm.ensure(watchdog={"action": "dump"})["restart_required"] == ["watchdog is not attached yet"]
+    assert vm.ensure(watchdog={"action": "dump"})["restart_required"] == ["watchdog is not attached yet"]
     vm.ensure(**BARE, watchdog={"enabled": False}, state="stopped")
     vm.ensure(state="paused")
     result = vm.ensure_idempotent(watchdog={"action": "dump"})
     assert plan(result) == ["attach watchdog (model i6300esb, action dump)"]
     assert result["restart_required"] == []
-    assert [node.get("action") for node in live_devices(vm, "watchdog")] == ["dump"]
+    assert [node.get("action") for node in live_devices(vm, "watchdog[@model='i6300esb']")] == ["dump"]
+
+
+def test_watchdog_action_on_q35(vm: Vm) -> None:
+    """Since libvirt 9.1, the machine has a built-in watchdog, whose action must be the same."""
+    vm.ensure(**BARE, machine="q35", watchdog={})
+    vm.ensure_idempotent(watchdog={"action": "pause"}, state="paused")
+    assert {node.get("action") for node in live_devices(vm, "watchdog")} == {"pause"}
+
+    vm.ensure(**BARE, watchdog={"enabled": False}, state="stopped")
+    vm.ensure(state="paused")
+    waiting = ["watchdog is not attached yet"] if live_devices(vm, "watchdog") else []
+    assert vm.ensure_idempotent(watchdog={"action": "poweroff"})["restart_required"] == waiting
+    vm.ensure(**BARE, watchdog={"action": "poweroff"}, apply="restart")
+    assert {node.get("action") for node in live_devices(vm, "watchdog")} == {"poweroff"}
+    assert len(live_devices(vm, "watchdog[@model='i6300esb']")) == 1
 
 
 SUPPORTED: list[dict[str, Any]] = [

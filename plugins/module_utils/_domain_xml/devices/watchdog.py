@@ -5,11 +5,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from ..._core.field_types import Discriminator, Text
+from ..._core.fields import PropertyChange
 from .common import has_pci_slots
-from .device import Device
+from .device import Device, DeviceSpec
+
+_BUILT_IN = "devices/watchdog[@model='itco']"
 
 
 class Watchdog(Device):
@@ -22,7 +26,8 @@ class Watchdog(Device):
         "Watchdog device. The host acts if the guest has activated the watchdog and stops resetting its timer.\n"
         "A V(i6300esb) can be detached from a running VM, and attached if the VM has a free conventional PCI slot. "
         "Other changes take effect at its next boot.\n"
-        "The built-in iTCO watchdog of q35 machines is ignored."
+        "libvirt 9.1 and newer add a built-in iTCO watchdog to q35 machines, and require one action for all watchdogs. "
+        "It gets the same action, and cannot be removed. A watchdog with another action is attached at the next boot."
     )
     many = False
     predicate = "[not(@model='itco')]"
@@ -45,4 +50,12 @@ class Watchdog(Device):
 
     @classmethod
     def attachable(cls, live: Any, node: Any) -> bool:
-        return cls.hotpluggable(node) and has_pci_slots(live)
+        has_same_action = all(other.get("action") == node.get("action") for other in live.iterfind(_BUILT_IN))
+        return cls.hotpluggable(node) and has_pci_slots(live) and has_same_action
+
+    @classmethod
+    def converge(cls, domain: Any, requested: Sequence[DeviceSpec]) -> list[PropertyChange]:
+        edits = super().converge(domain, requested)
+        for node, built_in in zip(cls.nodes(domain), domain.iterfind(_BUILT_IN)):
+            cls.action.write(built_in, cls.action.read(node))
+        return edits

@@ -34,6 +34,13 @@ CHANGED: list[ChangedCase] = [
         ["detach watchdog"],
         "<watchdog model='itco' action='reset'/>",
     ),
+    (
+        "watchdog",
+        {"action": "pause"},
+        "<watchdog model='itco' action='reset'/><watchdog model='i6300esb' action='reset'/>",
+        ["set watchdog action reset -> pause"],
+        "<watchdog model='itco' action='pause'/><watchdog model='i6300esb' action='pause'/>",
+    ),
 ]
 
 INVALID: list[InvalidCase] = []
@@ -46,6 +53,12 @@ LIVE: list[LiveCase] = [
         ["watchdog is not attached yet"],
     ),
     ({"watchdog": {}}, ROOT_PORT + BRIDGE, ["attach watchdog (model i6300esb, action reset)"], []),
+    (
+        {"watchdog": {"action": "pause"}},
+        ROOT_PORT + BRIDGE + "<watchdog model='itco' action='reset'/>",
+        ["attach watchdog (model i6300esb, action pause) [next_boot]"],
+        ["watchdog is not attached yet"],
+    ),
     (
         {"watchdog": {"model": "ib700"}},
         ROOT_PORT + BRIDGE,
