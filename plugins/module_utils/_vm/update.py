@@ -18,6 +18,7 @@ from .._domain_xml.devices.device import SEED, SEED_TITLE, DeviceSpec
 from .._domain_xml.devices.disk import Disk, target_of
 from .._domain_xml.ignition import IGNITION, TITLE
 from .._domain_xml.metadata import edit_metadata, metadata_changes
+from .._domain_xml.properties.boot import secure_boot_warnings
 from .._domain_xml.properties.vcpus_memory import memory_of, without_balloon
 from . import journal
 from .changes import Configure, DeleteDetached, SetMetadata, plan_entry
@@ -62,6 +63,7 @@ def plan_update(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) 
     prepared = _prepare(spec, state, context)
     plan.warnings += prepared.warnings
     config, edits = prepared.desired.applied_to(state.config)
+    plan.warnings += secure_boot_warnings(state.config, config)
     live = _plan_live(spec, state, prepared.desired, config, context)
     reasons, restart_metadata = plan_pending_changes(state, [*edits, *prepared.rewritten_files])
     metadata = metadata_changes(state.config, spec.record)

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import Path, to_xml
+
 from tests.integration.support.vms import Vm, plan
 
 # These VMs are created quickly, because no guest has to boot.
@@ -36,6 +38,23 @@ def test_uefi_and_secure_boot(vm: Vm) -> None:
     vm.ensure(firmware="efi")
     vm.ensure(state="absent")
     assert f"{vm.name}_VARS.fd" not in vm.lab.exec(vm.host, "ls", NVRAM)
+
+
+def test_secure_boot_keeps_the_variables(vm: Vm) -> None:
+    path = f"{NVRAM}/{vm.name}.own"
+    vm.ensure(**BARE, firmware="efi", secure_boot=False)
+    config = vm.config
+    Path("os/nvram").set(config, path)
+    vm.lab.libvirt(vm.host).defineXML(to_xml(config))
+    vm.ensure(state="paused")
+    content = vm.lab.exec(vm.host, "sha256sum", path)
+    for enabled in (True, False):
+        vm.ensure(state="stopped", force=True, timeout=1)
+        result = vm.ensure_idempotent(secure_boot=enabled, state="paused")
+        assert ("enroll the keys" in str(result.get("warnings"))) == enabled
+        assert (vm.live.find("os/loader").get("secure") == "yes") == enabled
+        assert vm.live.findtext("os/nvram") == path
+        assert vm.lab.exec(vm.host, "sha256sum", path) == content
 
 
 BOOT: dict[str, Any] = {

@@ -39,6 +39,29 @@ class Firmware(Discriminator):
         return "efi" if _is_auto_selected(node) or _pflash_loader(node) is not None else None
 
 
+def _clear_selected_firmware(domain: Any) -> None:
+    """Let libvirt select the firmware again. Since version 9.2, it stores its choice, which must match the features.
+
+    The path and the format of the UEFI variables are kept.
+    """
+    loader = _pflash_loader(domain)
+    if loader is not None:
+        loader.text = None
+        for variables in domain.xpath("os/nvram[not(@format)]"):
+            variables.set("format", "raw")
+    remove_all(domain, "os/loader/@*[name()!='stateless'] | os/nvram/@template | os/nvram/@templateFormat")
+    remove_all(domain, "os/loader[not(@stateless)]")
+
+
+def secure_boot_warnings(before: Any, after: Any) -> list[str]:
+    """Return a warning if Secure Boot is enabled for a VM that may have UEFI variables without keys."""
+    if not (Boot.firmware.read(before) and Boot.secure_boot.read(before) is False and Boot.secure_boot.read(after)):
+        return []
+    problem = "its UEFI variables are kept, and have no keys if it was first started without Secure Boot"
+    cure = "to enforce Secure Boot, enroll the keys in the firmware menu or with virt-fw-vars"
+    return [f"{vm_label(after)}: {problem}; {cure}."]
+
+
 class SecureBoot(Boolean):
     """Secure Boot with the default keys enrolled."""
 
@@ -58,6 +81,7 @@ class SecureBoot(Boolean):
                 f"{vm_label(node)}: secure_boot can only be changed if libvirt selects the UEFI firmware; also set "
                 "'firmware: efi'."
             )
+        _clear_selected_firmware(node)
         features = Path("os/firmware").make(node)
         for name, enabled in ((_ENROLLED_KEYS, value or None), (_SECURE_BOOT, value)):
             remove_all(features, f"feature[@name='{name}']")
@@ -286,7 +310,8 @@ class Boot(PropertyGroup):
     secure_boot = SecureBoot(
         ".",
         "Enable Secure Boot with the default keys enrolled. Requires UEFI firmware. If not set, libvirt decides.\n"
-        "UEFI variables, including the enrolled keys, do not change if the VM has been started before.",
+        "A change takes effect at the next boot, and keeps the UEFI variables with their boot entries and keys. A VM "
+        "that was first started without Secure Boot has no keys, and enforces it only after you have enrolled them.",
     )
     boot = Group("os", BootElement, "Boot order and boot menu. Changes take effect at the next boot.")
     kernel = Kernel(

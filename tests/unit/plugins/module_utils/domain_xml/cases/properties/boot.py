@@ -126,6 +126,20 @@ CHANGED: list[ChangedCase] = [
         '<os firmware="efi"><firmware><feature enabled="no" name="secure-boot"/></firmware></os>',
     ),
     (
+        {
+            "os": "<firmware><feature enabled='yes' name='secure-boot'/></firmware>"
+            "<loader readonly='yes' secure='yes' type='pflash' format='qcow2'>/code</loader>"
+            "<nvram template='/vars' templateFormat='qcow2' format='qcow2'>/own</nvram>",
+            "os_attributes": " firmware='efi'",
+        },
+        {"secure_boot": False},
+        ["set secure_boot True -> False"],
+        (
+            '<os firmware="efi"><firmware><feature enabled="no" name="secure-boot"/></firmware>'
+            '<nvram format="qcow2">/own</nvram></os>'
+        ),
+    ),
+    (
         {"os": "<loader type='rom'>/x</loader>"},
         {"firmware": "efi"},
         ["set firmware none -> efi"],
