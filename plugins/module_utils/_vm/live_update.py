@@ -12,7 +12,7 @@ the list becomes invalid and does not have to be removed.
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from copy import deepcopy
 from dataclasses import field
 from functools import partial
@@ -49,6 +49,7 @@ class LiveUpdatePlan:
     now: bool = True
     # Time in seconds for the guest to release a device.
     timeout: int = 0
+    libvirt_version: int = 0
     detached: list[Change] = field(default_factory=list)
     updated: list[Change] = field(default_factory=list)
     disks: list[AttachLive] = field(default_factory=list)
@@ -67,11 +68,16 @@ class LiveUpdatePlan:
         node: Any,
         edits: Iterable[PropertyChange],
         finish: Callable[[Any], None] = lambda _element: None,
+        deferred: Collection[str] = (),
     ) -> None:
-        """Plan the changes of an element. `finish` can adjust the desired element before it is used."""
+        """Plan the changes of an element. `finish` can adjust the desired element before it is used.
+
+        Changes of the options in `deferred` require a restart.
+        """
         methods: dict[LiveMethod, list[PropertyChange]] = {}
         for edit in edits:
-            method = edit.field_def.live if edit.field_def and self.now else None
+            now = self.now and edit.field.partition(".")[0] not in deferred
+            method = edit.field_def.live if edit.field_def and now else None
             if edit.field_def and edit.field_def.not_in_live_xml:
                 continue
             if method is not None and method.can_apply(node, edit.value):
@@ -97,7 +103,8 @@ class LiveUpdatePlan:
             if spec.name in attached:
                 node = attached[spec.name]
                 edits = device.with_title(spec.name, device.differences(node, device.live_fields(node, spec.fields)))
-                self.update(device, node, edits, partial(device.remove_live_values, config=config))
+                deferred = device.deferred_fields(node, configured.get(spec.name, node), self.libvirt_version)
+                self.update(device, node, edits, partial(device.remove_live_values, config=config), deferred)
             elif spec.name in configured:
                 self.attach(device, spec.name, configured[spec.name])
         for node in device.to_detach(nodes, attached, specs):
@@ -129,13 +136,20 @@ class LiveUpdatePlan:
 
 
 def plan_live(
-    vm: str, desired: DesiredDomain, config: Any, live: Any, now: bool, timeout: int, machine: Any = None
+    vm: str,
+    desired: DesiredDomain,
+    config: Any,
+    live: Any,
+    now: bool,
+    timeout: int,
+    machine: Any = None,
+    libvirt_version: int = 0,
 ) -> LiveUpdatePlan:
     """Return the plan that changes a running VM (`live`) to its desired configuration (`config`).
 
     If `now` is false, all changes require a restart. `machine` replaces `live` in the comparison of domain properties.
     """
-    plan = LiveUpdatePlan(vm, live, now, timeout)
+    plan = LiveUpdatePlan(vm, live, now, timeout, libvirt_version)
     machine = live if machine is None else machine
     plan.update(DomainProperties, machine, DomainProperties.differences(machine, desired.machine))
     for option, specs in desired.devices.items():

@@ -84,6 +84,10 @@ class PlanContext:
         """Return the name of the host (virConnectGetHostname)."""
         return str(self._host.connection.getHostname())
 
+    def libvirt_version(self) -> int:
+        """Return the version of libvirt on the host, such as 9000000 for 9.0.0 (virConnectGetLibVersion)."""
+        return int(self._host.cached("libvirt version", self._host.connection.getLibVersion))
+
     def check_maintenance(self, vm: str) -> None:
         """Raise ValidationError if the host is in maintenance, so that a VM cannot be created or started."""
         if self._host.cached("maintenance", lambda: in_maintenance(self._host)):

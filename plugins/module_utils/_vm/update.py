@@ -126,10 +126,11 @@ def _plan_live(
     if memory_differs and state.active and not context.follows_balloon(spec.name):
         machine = without_balloon(state.live, state.config, config)
     now = state.active and spec.apply != "next_boot" and not spec.shuts_down
-    plan = plan_live(spec.name, desired, config, state.live, now, spec.timeout, machine)
+    version = context.libvirt_version()
+    plan = plan_live(spec.name, desired, config, state.live, now, spec.timeout, machine, version)
     if spec.apply == "restart" and plan.reasons:
         # The VM will be restarted, so live changes are not necessary.
-        return plan_live(spec.name, desired, config, state.live, False, spec.timeout, machine)
+        return plan_live(spec.name, desired, config, state.live, False, spec.timeout, machine, version)
     return plan
 
 

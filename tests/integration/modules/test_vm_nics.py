@@ -120,11 +120,11 @@ def test_live_changes(vm: Vm, networks: list[str]) -> None:
     ]
 
     traffic_filter = {"name": "clean-traffic", "parameters": {"IP": ["192.0.2.5", "192.0.2.6"]}}
-    front |= {"network": second_network, "portgroup": "iron", "link": False, "filter": traffic_filter, "coalesce": 5}
+    front |= {"network": second_network, "link": False, "filter": traffic_filter, "coalesce": 5}
     back["link"] = False
     assert is_live(vm.ensure_idempotent(nics=[front, back], state="paused"))
     tap = live_nic(vm, "front")
-    assert xpath_values(tap, "source/@bridge", "source/@portgroup", "link/@state") == ["t-nics-b", "iron", "down"]
+    assert xpath_values(tap, "source/@bridge", "source/@portgroup", "link/@state") == ["t-nics-b", "gold", "down"]
     assert sorted(tap.xpath("filterref/parameter/@value")) == ["192.0.2.5", "192.0.2.6"]
     assert xpath_values(tap, "filterref/@filter", "coalesce/rx/frames/@max") == ["clean-traffic", "5"]
     assert xpath_values(live_nic(vm, "back"), "link/@state") == ["down"]
@@ -168,7 +168,7 @@ def test_open_vswitch(vm: Vm, switch: str) -> None:
     # Outbound limits need kernel modules that the machine may lack, see tests/vm_hosts/test_bandwidth.py.
     direct["bandwidth"] = {"inbound": {"average": 100, "peak": 200, "burst": 256}}
     direct["link"] = False
-    grouped |= {"portgroup": "twenty", "link": False}
+    grouped["link"] = False
     assert is_live(vm.ensure_idempotent(nics=[direct, grouped], state="paused"))
     node = live_nic(vm, "direct")
     assert (node.xpath("vlan/tag/@id"), xpath_values(node, "vlan/@trunk", "vlan/tag[@nativeMode]/@id")) == (
@@ -180,7 +180,7 @@ def test_open_vswitch(vm: Vm, switch: str) -> None:
         "256",
         "down",
     ]
-    assert xpath_values(live_nic(vm, "grouped"), "vlan/tag/@id", "link/@state") == ["20", "down"]
+    assert xpath_values(live_nic(vm, "grouped"), "vlan/tag/@id", "link/@state") == ["10", "down"]
     tap = xpath_values(node, "target/@dev")[0]
     port_settings = vm.lab.exec(vm.host, "ovs-vsctl", "get", "port", tap, "trunks", "tag", "vlan_mode").split("\n")
     assert port_settings[:3] == ["[7, 8]", "8", "native-untagged"]
@@ -193,6 +193,34 @@ def test_open_vswitch(vm: Vm, switch: str) -> None:
     direct |= {"virtualport": {"profile": "db"}}
     (reason,) = vm.ensure(nics=[direct, grouped])["restart_required"]
     assert reason == "NIC direct virtualport.profile is web and will be db"
+
+
+def change_port_group(vm: Vm, nic: dict[str, Any], deferred: list[str]) -> None:
+    """Change the port group and disconnect the NIC. Since libvirt 10.6, the `deferred` options need a restart."""
+    result = vm.ensure_idempotent(nics=[{**nic, "link": False}])
+    expected = deferred if vm.lab.libvirt(vm.host).getLibVersion() >= 10_006_000 else []
+    assert [reason.split()[2] for reason in result["restart_required"]] == expected
+    assert [line["summary"].split()[3] for line in result["plan"] if line["when"] != "now"] == expected
+    assert xpath_values(live_nic(vm, "a"), "link/@state") == ["down"]
+    assert vm.ensure(**BARE, nics=[{**nic, "link": True}], apply="restart")["changed"]
+    source = xpath_values(live_nic(vm, "a"), "source/@network", "source/@portgroup")
+    assert source == [nic["network"], nic.get("portgroup", "")]
+
+
+def test_port_groups(vm: Vm, networks: list[str]) -> None:
+    first, second = ({"name": "a", "network": network} for network in networks)
+    vm.ensure(**BARE, nics=[first], state="paused")
+    change_port_group(vm, {**second, "portgroup": "gold"}, ["network", "portgroup"])
+    change_port_group(vm, {**first, "portgroup": "iron"}, ["network", "portgroup"])
+    change_port_group(vm, second, ["network"])
+
+
+def test_port_group_on_open_vswitch(vm: Vm, switch: str) -> None:
+    nic = {"name": "a", "network": create_network(vm.lab, vm.host, f"{vm.name}-ovs", TAGGED.format(switch))}
+    vm.ensure(**BARE, nics=[{**nic, "portgroup": "ten"}], state="paused")
+    change_port_group(vm, {**nic, "portgroup": "twenty"}, ["portgroup"])
+    tag, tap = xpath_values(live_nic(vm, "a"), "vlan/tag/@id", "target/@dev")
+    assert tag == vm.lab.exec(vm.host, "ovs-vsctl", "get", "port", tap, "tag").strip() == "20"
 
 
 @pytest.mark.parametrize(

@@ -188,6 +188,11 @@ class Device(Element):
         return fields
 
     @classmethod
+    def deferred_fields(cls, _node: Any, _desired: Any, _libvirt_version: int) -> tuple[str, ...]:
+        """Return the fields that libvirt cannot change live on the way to the desired element, despite their method."""
+        return ()
+
+    @classmethod
     def remove_live_values(cls, node: Any, config: Any) -> None:
         """Remove values from a live element that libvirt reports but does not accept in an update."""
         del node, config

@@ -54,6 +54,9 @@ _VIRTIO_OPTIONS = ("driver", "queues", "rx_queue_size", "tx_queue_size", "host_o
 
 # Options that depend on the connection of a NIC.
 _CONNECTION_OPTIONS = ("portgroup", "vlan", "virtualport", "filter", "bandwidth", "isolated")
+_PORT_GROUP_OPTIONS = ("network", "portgroup", "vlan", "bandwidth")
+# First version of libvirt that refuses to change the port group of a running NIC.
+_FIXED_PORT_GROUPS = 10_006_000
 
 
 def _change_type(node: Any, interface_type: str) -> None:
@@ -224,7 +227,9 @@ class Interface(Device):
     )
     portgroup = PortGroup(
         "source/@portgroup",
-        "Port group of the network. An empty string removes it. Changes apply immediately to a running VM.",
+        "Port group of the network. An empty string removes it.\n"
+        "Before libvirt 10.6, changes apply immediately to a running VM. With newer versions, they take effect at the "
+        "next boot, together with changes of the network, the VLANs, and the bandwidth of the NIC.",
         live=SWITCHED,
     )
     virtualport = Group(
@@ -385,6 +390,16 @@ class Interface(Device):
         return {name: value for name, value in fields.items() if name not in excluded}
 
     @classmethod
+    def deferred_fields(cls, node: Any, desired: Any, libvirt_version: int) -> tuple[str, ...]:
+        """Return the port group and the fields that go with it, if libvirt refuses to change it.
+
+        Without its new port group, a NIC would be in the wrong VLAN of its new network.
+        """
+        stays_in_networks = _type_of(node) == _type_of(desired) == "network"
+        is_changed = stays_in_networks and cls.portgroup.read(node) != cls.portgroup.read(desired)
+        return _PORT_GROUP_OPTIONS if is_changed and libvirt_version >= _FIXED_PORT_GROUPS else ()
+
+    @classmethod
     def remove_live_values(cls, node: Any, config: Any) -> None:
         """Remove inherited values from a live NIC that are not in the desired domain XML `config`.
 
@@ -393,12 +408,15 @@ class Interface(Device):
         """
         if not node.xpath("source/@network"):
             return
+        # A move to another network clears the source: the port, and the port group even if its name stays the same.
+        is_moved = not node.xpath("source/@portid")
         node.set("type", "network")
         remove_all(node, "source/@*[name()!='network' and name()!='portgroup']")
         configured = next((nic for nic in cls.nodes(config) if mac_of(nic) == mac_of(node)), node)
-        # A move to another network clears the port group, even if the new one has the same name.
         source = node.find("source")
-        for group in configured.xpath("source[@network=$name]/@portgroup", name=source.get("network")):
+        for group in (
+            configured.xpath("source[@network=$name]/@portgroup", name=source.get("network")) if is_moved else ()
+        ):
             source.set("portgroup", source.get("portgroup", group))
         for tag in ("vlan", "bandwidth"):
             if configured.find(tag) is None:

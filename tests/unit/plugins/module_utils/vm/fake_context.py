@@ -63,6 +63,7 @@ class FakePlanContext(PlanContext):
     free_space: int = 100 * GIB
     balloon_driver: bool = True
     host_memory: int = 64 * GIB
+    version: int = 9_000_000
     in_maintenance: bool = False
     mac_owners: dict[str, str] = field(default_factory=dict)
     used_by: dict[str, list[str]] = field(default_factory=dict)
@@ -83,6 +84,9 @@ class FakePlanContext(PlanContext):
 
     def hostname(self) -> str:
         return "h1"
+
+    def libvirt_version(self) -> int:
+        return self.version
 
     def check_maintenance(self, vm: str) -> None:
         if self.in_maintenance:

@@ -65,10 +65,28 @@ def test_port_group_is_kept_in_another_network() -> None:
     assert parse_xml(update.element).find("source").attrib == {"network": "lan", "portgroup": "a"}
 
 
+# (source of the running NIC, options, changes)
+FIXED_PORT_GROUPS: list[tuple[str, dict[str, Any], list[str]]] = [
+    ("network='lan'", {"portgroup": "a"}, ["portgroup none -> a [next_boot]"]),
+    ("network='lan' portgroup='a'", {"portgroup": ""}, ["portgroup a -> none [next_boot]"]),
+    ("network='wan' portgroup='a'", {}, ["network wan -> lan [next_boot]"]),
+    ("network='wan'", {"portgroup": "a"}, ["network wan -> lan [next_boot]", "portgroup none -> a [next_boot]"]),
+    ("network='wan' portgroup='a'", {"portgroup": "a"}, ["network wan -> lan"]),
+]
+
+
+@pytest.mark.parametrize(("source", "params", "lines"), FIXED_PORT_GROUPS)
+def test_port_group_with_libvirt_10_6(source: str, params: dict[str, Any], lines: list[str]) -> None:
+    context = FakePlanContext(network_xml="<portgroup name='a'/>", version=10_006_000)
+    plan = make_plan(state(nic(source=source), power="running"), context, nics=nic_params(**params))
+    assert summaries(plan) == [f"set NIC c {line}" for line in lines]
+
+
 # (live XML of a NIC, its configuration, XML for virDomainUpdateDeviceFlags)
 UPDATES: list[tuple[str, str, str]] = [
     (NAT, nic(), nic().replace("<model", "<target dev='vnet0'/><model")),
     (BRIDGE, nic(), nic()),
+    (BRIDGE, nic(source="network='lan' portgroup='pending'"), nic()),
     (DEVICE, nic(), nic()),
     (SWITCH, nic(), nic(OVS_PORT, source="network='lan' portgroup='p10'")),
     (SWITCH, nic(TAGGED), nic(OVS_PORT + TAGGED, source="network='lan' portgroup='p10'")),
