@@ -39,7 +39,7 @@ def _state_files(domain: Any) -> list[str]:
 
 def _variable_files(domain: Any) -> list[str]:
     """Return the file with the firmware variables, by default that of libvirt."""
-    file = (domain.findtext("os/nvram") or "").strip()
+    file = domain.xpath("string(os/nvram/source/@file)") or (domain.findtext("os/nvram") or "").strip()
     if domain.find("os[@firmware='efi']") is not None and not file:
         return [f"/var/lib/libvirt/qemu/nvram/{domain.findtext('name')}_VARS.fd"]
     return [file]

@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import json
 from dataclasses import replace
+from pathlib import Path
 
 import libvirt
 import pytest
@@ -20,6 +22,14 @@ SHARED = f"{PREFIX}shared"
 OUTSIDE = f"/var/lib/{PREFIX}files"
 ROOT = {"name": "root", "size": "1MiB"}
 STATES = pytest.mark.parametrize("state", ["running", "stopped"])
+NVRAM = "/var/lib/libvirt/qemu/nvram"
+LOADER = "<loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE_4M.fd</loader>"
+QCOW2_FORMS = pytest.mark.parametrize(
+    "form",
+    ["<nvram format='qcow2'>{}</nvram>", "<nvram type='file' format='qcow2'><source file='{}'/></nvram>"],
+    ids=["text", "source"],
+)
+AGENT = Path(__file__).parents[3] / "roles/ha_watchdog/files/VirtualDomain"
 
 
 @pytest.fixture
@@ -142,20 +152,80 @@ def test_kernel_outside_of_pools_is_required(vm):
 
 
 @STATES
-@pytest.mark.parametrize("folder", [IMAGES, OUTSIDE, "/var/lib/libvirt/qemu/nvram", f"/srv/shared/{SHARED}"])
+@pytest.mark.parametrize("folder", [IMAGES, OUTSIDE, NVRAM, f"/srv/shared/{SHARED}"])
 def test_custom_firmware_variables(vm, state, folder):
     path = f"{folder}/{vm.name}.fd"
     vm.lab.exec(vm.host, "sh", "-c", f"head -c 128k /dev/urandom > {path}")
     content = vm.lab.exec(vm.host, "sha256sum", path)
-    define(
-        vm, system=f"<loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE.fd</loader><nvram>{path}</nvram>"
-    )
+    define(vm, system=f"{LOADER}<nvram>{path}</nvram>")
     if state == "running":
         restart(vm)
     moved = migrate(vm)
     assert vm.lab.exec(vm.host, "sha256sum", path, check=False) == (content if SHARED in folder else "")
     restart(moved)
     assert vm.lab.exec(DESTINATION, "sha256sum", path) == content
+
+
+def define_with_qcow2_variables(vm, folder, form):
+    """Define a VM with UEFI variables in a qcow2 file, and return its path. libvirt 9.0 opens it as a raw file."""
+    path = f"{folder}/{vm.name}_VARS.qcow2"
+    vm.lab.exec(vm.host, "qemu-img", "convert", "-O", "qcow2", "/usr/share/OVMF/OVMF_VARS_4M.fd", path)
+    mark(vm, path)
+    define(vm, disk(f"file='{create_volume(vm, 'root')}'"), LOADER + form.format(path))
+    return path
+
+
+@STATES
+@QCOW2_FORMS
+@pytest.mark.parametrize("folder", [IMAGES, OUTSIDE, NVRAM])
+def test_qcow2_variables(vm, state, folder, form):
+    path = define_with_qcow2_variables(vm, folder, form)
+    if state == "running":
+        restart(vm)
+    moved = migrate(vm)
+    assert path not in vm.lab.files(vm.host, folder)
+    restart(moved)
+    check_mark(moved, path)
+
+
+@QCOW2_FORMS
+def test_qcow2_variables_in_snapshots_and_trash(vm, form):
+    path = define_with_qcow2_variables(vm, NVRAM, form)
+    assert_success(vm.modules(vm.host, "kvm_snapshot", vm=vm.name, name="one"))
+    vm.lab.exec(vm.host, "qemu-io", "-c", "write -P 8 0 4k", path)
+    assert_success(vm.modules(vm.host, "kvm_snapshot", vm=vm.name, name="one", state="reverted"))
+    check_mark(vm, path)
+    vm.ensure(state="absent", remove_disks=True)
+    assert path not in vm.lab.files(vm.host, NVRAM)
+    assert_success(vm.modules(vm.host, "kvm_trash", names=[vm.name], state="restored"))
+    restart(vm)
+    check_mark(vm, path)
+
+
+def run_agent(vm, uuid, *arguments):
+    """Run the resource agent as the member of a cluster, but without Pacemaker."""
+    member = json.dumps({"node": vm.host, "peers": {}, "directory": f"/srv/shared/{SHARED}/.records"})
+    vm.lab.exec(vm.host, "tee", f"{OUTSIDE}/member.json", stdin=member)
+    agent = AGENT.read_text(encoding="utf-8").replace("/etc/kvmops-ha.json", f"{OUTSIDE}/member.json")
+    variables = (f"OCF_RESKEY_vm={vm.name}", f"OCF_RESKEY_uuid={uuid}")
+    vm.lab.exec(vm.host, "env", *variables, "python3", "-", *arguments, stdin=agent)
+
+
+@QCOW2_FORMS
+def test_qcow2_variables_in_a_failover(vm, form):
+    path, moved = define_with_qcow2_variables(vm, NVRAM, form), replace(vm, host=DESTINATION)
+    uuid, records = vm.domain.UUIDString(), f"/srv/shared/{SHARED}/.records"
+    virsh(vm, "detach-disk", "vda", "--config")
+    vm.lab.exec(vm.host, "mkdir", "-p", records)
+    try:
+        run_agent(vm, uuid, "save", uuid)
+        run_agent(moved, uuid, "start")
+        check_mark(moved, path)
+        run_agent(vm, uuid, "cleanup")
+    finally:
+        vm.lab.exec(DESTINATION, "rm", "-r", records)
+    assert vm.name not in vm.lab.names(vm.host)["domains"]
+    assert path not in vm.lab.files(vm.host, NVRAM)
 
 
 def rebuild(vm, state, versions):
