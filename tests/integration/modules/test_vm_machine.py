@@ -239,7 +239,7 @@ def test_options_unsupported_by_the_lab_hosts(vm: Vm) -> None:
 
 
 INVALID: list[tuple[dict[str, Any], str]] = [
-    ({"memory_hotplug_max": "1GiB"}, "numa node has to be configured"),
+    ({"memory_hotplug_max": "32MiB"}, "maximum memory size must be equal or greater than the actual memory size"),
     ({"memory_backing": {"hugepages": True, "allocation": "ondemand"}}, "hugepages are not allowed"),
     ({"cpu": {"topology": {"cores": 3}}}, "cpu.topology has 3 virtual CPUs, but the maximum of the VM is 2"),
     ({"memory_backing": {"hugepage_size": "2MiB"}}, "hugetlbfs filesystem is not mounted"),

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
@@ -130,7 +131,7 @@ OTHER_DEVICES: dict[str, Any] = {
         "virtio": {"ats": False},
     },
     "tpm": {"model": "tpm-tis", "version": "2.0", "persistent_state": True, "pcr_banks": ["sha256"]},
-    "watchdog": {"model": "ib700", "action": "inject-nmi"},
+    "watchdog": {"model": "i6300esb", "action": "inject-nmi"},
     "panics": [{"model": "isa", "iobase": "0x506"}, {"name": "w", "model": "hyperv"}],
     "features": {"ioapic": "qemu"},
     "iommu": {
@@ -187,6 +188,12 @@ def test_other_devices(vm: Vm) -> None:
     assert [node.get("model") for node in vm.config.iterfind("devices/memballoon")] == ["virtio"]
 
 
+def test_isa_watchdog(vm: Vm) -> None:
+    result = vm.ensure_idempotent(**BARE, machine="pc", watchdog={"model": "ib700"}, state="paused")
+    assert result["vm"]["watchdog"] == {"enabled": True, "model": "ib700", "action": "reset"}
+    assert vm.ensure_idempotent(watchdog={"enabled": False})["restart_required"] == ["watchdog is still attached"]
+
+
 def test_hotplug_watchdog(vm: Vm) -> None:
     vm.ensure(**BARE, state="paused")
     # a q35 machine only has a suitable slot if it was started with one
@@ -237,12 +244,12 @@ def test_supported_models(vm: Vm) -> None:
 
 INVALID: list[tuple[dict[str, Any], str]] = [
     ({"watchdog": {"model": "diag288"}}, "diag288 model of watchdog is allowed for s390 and s390x only"),
-    ({"tpm": {"version": "1.2"}}, "Unsupported interface 'tpm-crb' for TPM 1.2"),
+    ({"tpm": {"version": "1.2"}}, "'tpm-crb' for TPM 1.2|TPM 1.2 is not supported for model 'tpm-crb'"),
     ({"channels": [{"type": "spicevmc"}]}, "not supported without spice graphics"),
-    ({"iommu": {"interrupt_remapping": True}}, "requires split I/O APIC"),
+    ({"iommu": {"interrupt_remapping": True}, "features": {"ioapic": "kvm"}}, "requires split I/O APIC"),
 ]
 
 
 @pytest.mark.parametrize(("options", "message"), INVALID)
 def test_options_rejected_by_libvirt(vm: Vm, options: dict[str, Any], message: str) -> None:
-    assert message in vm.expect_error(**BARE, **options)
+    assert re.search(message, vm.expect_error(**BARE, **options))

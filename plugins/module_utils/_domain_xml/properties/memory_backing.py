@@ -87,7 +87,7 @@ class MemoryBacking(PropertyGroup):
     memory_hotplug_max = HotplugMax(
         "maxMemory",
         "Maximum memory of the VM including all hotplugged memory modules, such as V(16GiB). V(0) removes it. Requires "
-        "a NUMA node in O(cpu.numa).\n"
+        "a NUMA node in O(cpu.numa). Without one, libvirt 9.0 rejects the option, and 11.3 adds a node.\n"
         "Changes take effect at the next boot.",
     )
     memory_slots = HotplugSlots(
