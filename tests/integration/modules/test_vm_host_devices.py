@@ -47,12 +47,13 @@ def test_file_systems_shared_memory_leases_and_memory_modules(vm: Vm) -> None:
             "path": "/usr/lib/qemu/virtiofsd",
             "cache": "always",
             "xattr": True,
-            "posix_lock": True,
-            "flock": True,
             "sandbox": "chroot",
             "threads": 2,
         },
     }
+    # Only the daemon of QEMU 7.2 and older supports locks.
+    if "posix_lock" in vm.lab.exec(vm.host, virtiofs["daemon"]["path"], "--help", check=False):
+        virtiofs["daemon"] |= {"posix_lock": True, "flock": True}
     virtio_mem: dict[str, Any] = {"name": "growing", "model": "virtio-mem", "size": "128MiB", "requested": "16MiB"}
     dimm: dict[str, Any] = {"name": "fixed", "size": "128MiB"}
     devices: dict[str, Any] = {
@@ -65,7 +66,7 @@ def test_file_systems_shared_memory_leases_and_memory_modules(vm: Vm) -> None:
     assert subset(result["vm"], {**devices, "memory": "64MiB"}) == {**devices, "memory": "64MiB"}
     live = vm.live
     assert live.xpath("devices/filesystem/driver/@type") == ["virtiofs"]
-    assert "virtiofsd" in vm.lab.exec(vm.host, "pgrep", "-af", "cache=always,sandbox=chroot")
+    assert "virtiofsd" in vm.lab.exec(vm.host, "pgrep", "-af", "cache[= ]always.*sandbox[= ]chroot")
 
     lock = {"lockspace": vm.name, "key": "web01", "path": "/tmp/lease", "offset": 1024}
     devices["leases"] = [lock]

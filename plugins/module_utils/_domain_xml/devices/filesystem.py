@@ -70,8 +70,8 @@ class Daemon(Element):
     )
     cache = Text("cache/@mode", "Cache policy for the guest.", choices=("none", "always"))
     xattr = OnOff("./@xattr", "Enable extended attributes.")
-    posix_lock = OnOff("lock/@posix", "Apply POSIX locks of the guest on the host.")
-    flock = OnOff("lock/@flock", "Apply BSD locks of the guest on the host.")
+    posix_lock = OnOff("lock/@posix", "Apply POSIX locks of the guest on the host. Requires the virtiofsd of QEMU 7.2.")
+    flock = OnOff("lock/@flock", "Apply BSD locks of the guest on the host. Requires the virtiofsd of QEMU 7.2.")
     sandbox = Text("sandbox/@mode", "Sandbox mode of the daemon.", choices=("namespace", "chroot"))
     threads = PositiveInteger(
         "thread_pool/@size", "Maximum size of the thread pool. V(0) restores the default of the daemon."
