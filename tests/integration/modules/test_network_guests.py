@@ -102,15 +102,17 @@ def test_vlans_reach_running_guests(site: Site) -> None:
 
 
 def test_nic_gets_the_vlan_of_another_port_group(site: Site) -> None:
+    """Since libvirt 10.6, the NIC keeps its VLAN until the next boot, see test_vm_nics.py."""
     site.change(
         OVS, portgroups=[{"name": "b"}, {"name": "c", "vlan": {"tags": [40]}}], vlan={"tags": [20]}, apply="restart"
     )
-    options, tags = vm_options(A), []
+    options, steps = vm_options(A), []
     for group in ("c", ""):
         options["nics"][1]["portgroup"] = group
-        assert_success(site.run_module(HOST, "kvm_vm", **options))
-        tags.append(site.tags()[0])
-    assert tags == ["40", "20"]
+        reasons = assert_success(site.run_module(HOST, "kvm_vm", **options))["restart_required"]
+        steps.append((site.tags()[0], len(reasons)))
+    is_live = site.lab.libvirt(HOST).getLibVersion() < 10_006_000
+    assert steps == [("40", 0) if is_live else ("20", 1), ("20", 0)]
 
 
 @pytest.mark.parametrize("vm", [A, B], ids=["without port group", "with port group"])

@@ -65,7 +65,6 @@ INVALID: list[tuple[dict[str, Any], str]] = [
     (route("2001:db8:7::/64", "198.18.20.2"), "is in no IPv6 subnet"),
     ({"bridge": "t-missing"}, "bridge 't-missing' does not exist"),
     ({"bridge": "t-nr2"}, "already used by network 't-nr-old'"),
-    ({"bridge": "t-nr0", "vlan": {"tags": [10]}}, "requires libvirt 11.0"),
     ({"name": EXISTING["name"], "mode": "bridge", "ip": []}, "libvirt deletes bridge t-nr2"),
     ({"mode": "ovs"}, "mode ovs requires bridge"),
     ({**OVS, "bridge": "t-nr0"}, "Open vSwitch bridge 't-nr0' does not exist"),
@@ -114,6 +113,18 @@ def test_invalid_networks(lab: Lab, run_module: Modules) -> None:
         for error in result["msg"].split("Network '")[1:]:
             assert cases.pop(error.partition("'")[0])[1] in error
     assert read_all(network_dump, lab.libvirt(HOST).listAllNetworks()) == before
+
+
+def test_vlan_on_a_linux_bridge(lab: Lab, run_module: Modules) -> None:
+    options = {"name": f"{PREFIX}vlan", "bridge": "t-nr0", "vlan": {"tags": [10]}}
+    result = run_module(HOST, "kvm_network", **options)
+    if lab.libvirt(HOST).getLibVersion() < 11_000_000:
+        assert (result["failed"], result["changed"]) == (True, False)
+        assert "requires libvirt 11.0" in result["msg"]
+    else:
+        assert result["network"].items() >= options.items()
+        assert plan(run_module(HOST, "kvm_network", **options)) == []
+        assert plan(run_module(HOST, "kvm_network", name=options["name"], state="absent"))
 
 
 @pytest.mark.parametrize(
