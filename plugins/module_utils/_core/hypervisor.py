@@ -59,6 +59,7 @@ _CAUSES: tuple[tuple[str, type[KvmError], str], ...] = (
     ),
     ("spice graphics are not supported", ValidationError, _NO_SPICE),
     ("does not support video model 'qxl'", ValidationError, _NO_SPICE),
+    ("satisfying virtiofsd", ValidationError, "the host has no virtiofsd; install the package virtiofsd"),
     ("annot allocate memory", KvmError, "the host does not have enough free memory"),
     ("failed to set MSR", KvmError, "the guest cannot run with KVM on this host; set domain_type to qemu"),
     (

@@ -86,7 +86,7 @@ _APT = {
     "pool_iscsi": "open-iscsi",
     "pool_nfs": "nfs-common",
 }
-_SPICE = {"standard": f"{_APT['standard']} qemu-system-modules-spice"}
+_SPLIT_QEMU = {"standard": f"{_APT['standard']} qemu-system-modules-spice virtiofsd"}
 # Parts of libvirt-daemon that have become packages of their own.
 _SPLIT_LIBVIRT = {
     "minimal": f"{_APT['minimal']} libvirt-daemon-driver-interface libvirt-daemon-lock libvirt-daemon-plugin-lockd",
@@ -102,7 +102,7 @@ _SPLIT_AGENTS = {
 BASIC_FENCE_AGENTS = tuple(f"fence_{name}" for name in ("idrac", "ilo3", "ilo4", "ilo5", "imm", "ipmilan", "redfish"))
 _UBUNTU = {
     **_APT,
-    **_SPICE,
+    **_SPLIT_QEMU,
     "ha": f"{_CLUSTER} fence-agents-base fence-agents-extra resource-agents-base resource-agents-extra",
 }
 _DNF = {
@@ -123,7 +123,7 @@ _HA_REPOSITORIES = {"rhel": "rhel-{major}-for-x86_64-highavailability-rpms", "ol
 _CODENAMES = {"bookworm": "12", "trixie": "13", "noble": "24.04"}
 # By ID in /etc/os-release.
 FAMILIES = {
-    "debian": Family("Debian", "12", "apt", _APT, [("13", {**_SPICE, **_SPLIT_LIBVIRT, **_SPLIT_AGENTS})]),
+    "debian": Family("Debian", "12", "apt", _APT, [("13", {**_SPLIT_QEMU, **_SPLIT_LIBVIRT, **_SPLIT_AGENTS})]),
     "ubuntu": Family("Ubuntu", "24.04", "apt", _UBUNTU, [("26.04", _SPLIT_LIBVIRT)]),
     "rhel": Family(
         "RHEL",
