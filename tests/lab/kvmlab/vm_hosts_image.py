@@ -39,7 +39,7 @@ TOOLS = {
 }
 ROOT_GIB = 8
 SPARE_GIB = 2
-BOOT_SECONDS = 600.0  # takes about 40 s on an idle machine
+BOOT_SECONDS = 3600.0  # takes about 40 s on an idle machine, and more than 600 s on a busy one
 
 
 @dataclass(frozen=True)
