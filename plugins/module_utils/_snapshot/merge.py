@@ -20,7 +20,7 @@ from .._core.plan import Change, PlanEntry
 from .._core.wait import wait_for
 from .._core.xml import to_xml
 from .._disk_move.block_copy import live_disk
-from .._domain_xml.devices.disk import target_of
+from .._domain_xml.devices.disk import source_of, target_of
 from .._storage.gate import committing, delete_volumes, rebase_merged, trash_volumes
 from .._storage.in_use import read_image_use
 from .._storage.state import Backing
@@ -28,6 +28,7 @@ from .._storage.trash import VOLUME, Deletion
 from .._vm import journal
 from .._vm.snapshots import redefine
 from .._vm.state import config_of, require_domain
+from .apparmor import allow_commit
 from .changes import update_journal
 from .cleanup import Step
 from .layers import layers_of, remove_layer
@@ -143,7 +144,11 @@ def _commit_open(host: Hypervisor, vm: VmWithSnapshots, step: Step, disk: Any) -
     if step.base not in names:
         raise KvmError(f"VM '{domain.name()}': disk {target} does not use {step.base}; restart the VM, and run again.")
     flags = libvirt.VIR_DOMAIN_BLOCK_COMMIT_ACTIVE if is_active else 0
+    # QEMU also writes the name of the new backing image to the image above.
+    written = {step.base, *(image for image, lower in vm.backing.items() if lower == step.image)}
+    paths = [source_of(layer) for layer in layers_of(disk) if vm.image_of(layer) in written]
     with committing(host, vm.state.name, step.image, step.base):
+        allow_commit(host, vm.state.live, paths)
         domain.blockCommit(target, names[step.base], None if is_active else names[step.image], 0, flags)
     wait_for(lambda: _has_copied(domain, target), _MERGE_SECONDS, f"VM '{domain.name()}': disk {target} was not merged")
     if is_active and domain.blockJobInfo(target):

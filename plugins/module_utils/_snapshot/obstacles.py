@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 from .._storage.in_use import ImageUse
 from .._vm.monitor import has_inactive_images
+from .apparmor import can_allow_commit
 from .cleanup import Step, cleanup_steps
 from .layers import encryption_of
 from .state import VmImages, VmWithSnapshots
@@ -58,6 +59,9 @@ def _unmergeable(vm: VmWithSnapshots, images: VmImages, is_open: bool) -> Iterat
             yield from ((image, reason) for image in vm.chain_of(disk))
     if live and has_inactive_images(vm.domain):
         reason = "the VM has been paused since its memory was saved; run kvm_snapshot again after it was resumed"
+        yield from ((image, reason) for disk in live for image in vm.chain_of(disk))
+    if live and not can_allow_commit(vm.host, vm.state.live):
+        reason = "AppArmor confines the VM; run kvm_snapshot again as root on its host, without a remote 'uri'"
         yield from ((image, reason) for disk in live for image in vm.chain_of(disk))
     # Only QEMU gets the secrets of images from libvirt.
     opened = {image for disk in live for image in vm.chain_of(disk)}

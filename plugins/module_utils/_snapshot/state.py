@@ -75,7 +75,7 @@ class VmWithSnapshots:
     """A VM with its snapshots. All values are read once."""
 
     def __init__(self, host: Hypervisor, domain: Any, images: HostImages | None = None) -> None:
-        self.domain = domain
+        self.host, self.domain = host, domain
         self.state: VmState = read_domain(status_of(domain))
         self.snapshots = read_snapshots(domain)
         self._images = images or HostImages(host)
