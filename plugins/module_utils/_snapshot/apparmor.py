@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Let a VM that AppArmor confines merge its images.
+"""Let a VM that AppArmor confines read and merge its backing images.
 
 Whenever libvirt generates the profile of a VM, it adds a rule that denies writing to each backing image. For a commit,
 it appends rules that allow writing to the whole backing chain, and reloads the profile, but the denials take priority.
@@ -17,10 +17,30 @@ import os
 from collections.abc import Iterable
 from typing import Any
 
+from .._core.dataclass import dataclass
 from .._core.hypervisor import Hypervisor
+from .._core.plan import Change
+from .._core.xml import to_xml
+from .._storage.backing_chains import complete_chains
 from .._system.files import WriteFile, current_access, read_text
+from .._vm.state import config_of, require_domain
 
 PROFILES = "/etc/apparmor.d/libvirt"
+
+
+@dataclass(frozen=True)
+class CompleteChains(Change):
+    """Complete the backing chains in the configuration of a VM, so that it can start."""
+
+    vm: str
+
+    summary = "add all backing images to the configuration, for AppArmor"
+    difference = ("backing chains", "incomplete", "complete")
+
+    def apply(self, host: Hypervisor) -> None:
+        config = config_of(require_domain(host, self.vm))
+        if complete_chains(host, config):
+            host.connection.defineXML(to_xml(config))
 
 
 def _rules_path(live: Any) -> str:

@@ -22,6 +22,7 @@ from .._core.libs import etree, libvirt
 from .._core.plan import Change
 from .._core.xml import parse_xml, to_xml
 from .._domain_xml.devices.disk import target_of, written_disks
+from .._storage.backing_chains import complete_chains
 from .._storage.formats import record_format, record_formats
 from .._storage.identity import Identities
 from .._vm.snapshots import redefine
@@ -148,7 +149,7 @@ class CreateSnapshot(Change):
         disks = [disk for disk in written_disks(config) if image_of(disk) in paths]
         for disk in disks:
             add_overlay(disk, paths[image_of(disk)])
-        if disks:
+        if complete_chains(host, config) or disks:
             host.connection.defineXML(to_xml(config))
         return len(disks)
 

@@ -16,6 +16,7 @@ from typing import Any
 from .._core.libs import etree
 from .._core.xml import Path, remove_all, remove_element
 from .._domain_xml.devices.disk import source_element, written_disks
+from .._storage.backing_chains import backing_element
 
 
 def layers_of(disk: Any) -> list[Any]:
@@ -55,9 +56,7 @@ def remove_layer(layer: Any, base: str, base_format: str) -> None:
     """Replace an element of `layers_of` by its backing image, which is `base` if the XML does not have it."""
     lower = layer.find("backingStore[source]")
     if lower is None:
-        lower = etree.Element("backingStore", type="file")
-        etree.SubElement(lower, "format", type=base_format)
-        lower.append(source_element("file", base))
+        lower = backing_element(base, base_format)
     else:
         remove_element(lower)
     for tag in ("source", "encryption", "backingStore"):

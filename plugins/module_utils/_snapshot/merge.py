@@ -28,7 +28,7 @@ from .._storage.trash import VOLUME, Deletion
 from .._vm import journal
 from .._vm.snapshots import redefine
 from .._vm.state import config_of, require_domain
-from .apparmor import allow_commit
+from .apparmor import CompleteChains, allow_commit
 from .changes import update_journal
 from .cleanup import Step
 from .layers import layers_of, remove_layer
@@ -77,6 +77,7 @@ class CleanUpImages(Change):
             if not steps:
                 break
             self._remove(host, vm, images, steps[0])
+        CompleteChains(self.vm).apply(host)
         listed, left = journal.volumes_of(vm.state.record, journal.SNAPSHOT), images.unneeded()
         removed = [volume for volume in listed if volume not in left]
         update_journal(domain, left, removed, images.volume_refs(images.files))

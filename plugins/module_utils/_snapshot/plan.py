@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from copy import deepcopy
 from dataclasses import replace
 from datetime import datetime
 from typing import Any
@@ -15,6 +16,7 @@ from .._core.errors import NotFoundError, ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Change, Plan
 from .._domain_xml.devices.disk import Disk, format_of, source_of, target_of, written_disks
+from .._storage.backing_chains import complete_chains
 from .._storage.in_use import image_use
 from .._storage.state import VolumeState
 from .._vm import journal
@@ -23,6 +25,7 @@ from .._vm.monitor import PAUSED_SINCE_SAVE, has_inactive_images
 from .._vm.plan_context import PlanContext
 from .._vm.snapshots import MEMORY_SUFFIX, STATE_SUFFIX
 from .._vm.state_files import has_state_files
+from .apparmor import CompleteChains
 from .changes import DeleteSnapshots, MarkOverwritten
 from .cleanup import Step
 from .create import CreateSnapshot
@@ -92,6 +95,9 @@ class SnapshotPlanner:
     def plan(self) -> Plan:
         """Return the plan. Raise ValidationError with the reason if the request is impossible."""
         plan = self._requested()
+        # Other changes of images complete the chains themselves.
+        if not plan.changes and self._spec.state != FROZEN and self._has_incomplete_chains():
+            plan.changes.append(CompleteChains(self._spec.vm))
         for snapshot in self._vm.snapshots if plan.changes and self._spec.state != FROZEN else ():
             for image in self._vm.overwritten(snapshot)[:1] if not snapshot.overwritten else ():
                 plan.changes.insert(0, MarkOverwritten(self._spec.vm, snapshot.name, image))
@@ -99,6 +105,9 @@ class SnapshotPlanner:
                     f"the content of snapshot '{snapshot.name}' is lost: {image} was written to since."
                 )
         return plan
+
+    def _has_incomplete_chains(self) -> bool:
+        return complete_chains(self._host, deepcopy(self._vm.state.config))
 
     def _requested(self) -> Plan:
         spec, plan = self._spec, Plan(self._spec.vm)

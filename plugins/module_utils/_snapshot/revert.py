@@ -23,6 +23,7 @@ from .._core.plan import Change
 from .._core.xml import parse_xml, to_xml
 from .._domain_xml.devices.disk import target_of, written_disks
 from .._domain_xml.metadata import edit_metadata, read_metadata
+from .._storage.backing_chains import complete_chains
 from .._storage.formats import record_formats
 from .._storage.gate import attaching, trash_volumes
 from .._storage.identity import Identities
@@ -162,4 +163,5 @@ class RevertSnapshot(Change):
             for path in stacks.get(image_of(disk), ()):
                 add_overlay(disk, path)
         eject_missing_media(host, domain, partial(file_exists, host))
+        complete_chains(host, domain)
         return domain

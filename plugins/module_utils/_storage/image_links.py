@@ -15,7 +15,9 @@ from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.hypervisor import Hypervisor
+from .._core.xml import parse_xml
 from .._image.image import QCOW2_MAGIC
+from .state import parse_volume
 
 # Formats without references to other files.
 STANDALONE_FORMATS = frozenset({"raw", "iso", "luks", "vdi", "vpc", "vhdx", "dmg", "bochs", "cloop", "dir"})
@@ -54,6 +56,18 @@ def links_of(host: Hypervisor, path: str, image_format: str) -> list[Link]:
             is_qcow2 = head.startswith(QCOW2_MAGIC)
             return [_resolved(path, link) for link in _qcow2_links(file, head)] if is_qcow2 else []
     return list(_links_by_qemu(host, path, image_format))
+
+
+def backing_of(host: Hypervisor, path: str, image_format: str) -> Link | None:
+    """Return the backing image of an image, or None. libvirt is asked for those that this process cannot read."""
+    if image_format in STANDALONE_FORMATS:
+        return None
+    if host.is_local and os.access(path, os.R_OK):
+        # Only qemu-img tells a backing file from a data file.
+        return next(_links_by_qemu(host, path, image_format), None) if links_of(host, path, image_format) else None
+    volume = host.volume_at(path)
+    backing = parse_volume("", parse_xml(volume.XMLDesc())).backing if volume else None
+    return Link(backing.path, backing.format) if backing else None
 
 
 def _qcow2_links(file: Any, head: bytes) -> Iterator[Link]:
