@@ -21,12 +21,14 @@ from tests.integration.support.lab import NAME, Lab
 from tests.integration.support.modules import Modules
 from tests.integration.support.saved_modules import save_bytecode, saved_archives
 from tests.integration.support.servers import PASSWORD, USER, iscsi_target, nfs_export
+from tests.vm_hosts.confinement import writable
 from tests.vm_hosts.resets import boot_id, eventually, is_reset, not_reset, on, running_watchdogs
 
 HOSTS, SERVER, VM = ("v1", "v2", "v3"), "h1", "t-ha"
 INVENTORY = Path(__file__).with_name("ha_inventory.yml")
 IQN, PORTAL = "iqn.2026-01.org.example:t-sbd", "10.77.0.11:3260"
 DISK = f"/dev/disk/by-path/ip-{PORTAL}-iscsi-{IQN}-lun-1"
+BASE, OVERLAY = f"/srv/nas/{VM}.raw", f"/srv/nas/{VM}.qcow2"
 QEMU = f"pgrep -f 'guest=[t]{VM[1:]},' || true"
 PROPERTY = "crm_attribute --query --quiet --name stonith-watchdog-timeout --default none"
 # The hosts have no BMC and no repository, so ipmitool is an empty package. The timer would keep an emulated CPU busy.
@@ -95,8 +97,9 @@ def test_setup_without_disks() -> None:
 
 def test_a_vm_runs_in_the_cluster() -> None:
     guest = base64.b64encode(Path("/var/cache/kvmops-lab/guests/hello.img").read_bytes()).decode()
-    on("v1", f"echo {guest} | base64 -d > /srv/nas/{VM}.raw; truncate -s 1M /srv/nas/{VM}.raw")
-    disk = {"path": f"/srv/nas/{VM}.raw", "format": "raw", "error_policy": "stop"}
+    on("v1", f"echo {guest} | base64 -d > {BASE}; truncate -s 1M {BASE}")
+    on("v1", f"qemu-img create -q -f qcow2 -b {BASE} -F raw {OVERLAY}")
+    disk = {"path": OVERLAY, "format": "qcow2", "error_policy": "stop"}
     modules = Modules(str(INVENTORY))
     assert_success(modules("v1", "kvm_vm", name=VM, state="running", memory="16MiB", nics=[], disks=[disk]))
     assert_success(modules("v1", "kvm_ha", vm=VM, state="running", monitor_interval=120, timeout=600))
@@ -114,7 +117,9 @@ def test_the_minority_resets_itself_before_its_vm_starts_elsewhere() -> None:
         set_cluster_link("v1", "up")
         eventually(lambda: re.search(rf"vm-{VM}\s.*Started v[23]", on("v3", "crm_mon -1")))
     wait_until_online()
-    assert [host for host in HOSTS if on(host, QEMU)] in (["v2"], ["v3"])
+    running = [host for host in HOSTS if on(host, QEMU)]
+    assert running in (["v2"], ["v3"])
+    assert writable(running[0], VM, OVERLAY, BASE) == [OVERLAY]
 
 
 def test_the_steps_of_the_error_add_a_disk_while_the_vm_runs() -> None:

@@ -1,0 +1,277 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Each operation that gives QEMU a file, on hosts that enforce AppArmor. test_ha_sbd.py has the failover.
+
+The pools are in /data, which no profile of libvirt mentions. The guests have no operating system.
+"""
+
+from __future__ import annotations
+
+import base64
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import libvirt
+import pytest
+
+from tests.integration.support.cleaning import remove_all, remove_domain
+from tests.integration.support.fixtures import assert_success
+from tests.integration.support.lab import Lab
+from tests.integration.support.marks import MarkedVm
+from tests.integration.support.modules import Modules
+from tests.integration.support.servers import nfs_export
+from tests.vm_hosts.confinement import enforced_profile, writable
+
+HOST, DESTINATION, SERVER = "v1", "v2", "h1"
+PREFIX = "t-aa-"
+POOL, OTHER, SHARED, TEMPLATE = (f"{PREFIX}{name}" for name in ("pool", "other", "shared", "template"))
+GUEST = Path("/var/cache/kvmops-lab/guests/hello.img")
+ROOT, DATA = {"name": "root"}, {"name": "data", "size": "1MiB"}
+SMALL: dict[str, Any] = {"memory": "32MiB", "nics": [], "state": "running"}
+CLONE: dict[str, Any] = {**SMALL, "template": TEMPLATE, "pool": POOL}
+SEED: dict[str, Any] = {"cloud_init": {"timezone": "UTC"}}
+# The firmware would keep an emulated CPU busy.
+UEFI: dict[str, Any] = {"firmware": "efi", "tpm": {}, "memory": "128MiB", "state": "paused"}
+
+
+def add_pool(modules: Modules, host: str, name: str, **options: Any) -> None:
+    assert_success(modules(host, "kvm_pool", name=name, target=f"/data/{name}", autostart=False, **options))
+
+
+def add_template(lab: Lab, modules: Modules, host: str) -> None:
+    script = "base64 -d > /data/guest.raw; truncate -s 1M /data/guest.raw"
+    lab.exec(host, "sh", "-ec", script, stdin=base64.b64encode(GUEST.read_bytes()).decode())
+    assert_success(modules(host, "kvm_template", name=TEMPLATE, version="1", path="/data/guest.raw", pool=POOL))
+
+
+def clean(lab: Lab, host: str) -> None:
+    remove_all(lab.libvirt(host), PREFIX)
+    lab.exec(host, "sh", "-c", f"rm -rf /data /var/lib/kvmops-datacenter/migrated/{PREFIX}*")
+
+
+@pytest.fixture(scope="module")
+def golden(lab: Lab, run_module: Modules) -> Iterator[str]:
+    """The image of a template. It does not change during the tests."""
+    clean(lab, HOST)
+    add_pool(run_module, HOST, POOL)
+    add_template(lab, run_module, HOST)
+    digest, path = lab.exec(HOST, "sh", "-c", f"sha256sum /data/{POOL}/*.template.qcow2").split()
+    yield path
+    assert lab.exec(HOST, "sha256sum", path).split()[0] == digest
+    clean(lab, HOST)
+
+
+@pytest.fixture
+def vm(lab: Lab, run_module: Modules, golden: str, request: pytest.FixtureRequest) -> Iterator[MarkedVm]:
+    """A VM that does not exist yet."""
+    name = PREFIX + re.sub(r"\W+", "-", request.node.name.removeprefix("test_")).strip("-")
+    yield MarkedVm(lab, run_module, HOST, name, POOL, str(Path(golden).parent))
+    for domain in lab.libvirt(HOST).listAllDomains():
+        if domain.name() == name:
+            remove_domain(domain)
+
+
+def snapshot(vm: MarkedVm, name: str, state: str = "present", **options: Any) -> list[str]:
+    """Run kvm_snapshot successfully, and return its warnings."""
+    result = vm.modules(vm.host, "kvm_snapshot", vm=vm.name, name=name, state=state, **options)
+    return list(assert_success(result).get("warnings", ()))
+
+
+def chain(vm: MarkedVm, target: str = "vda") -> list[str]:
+    """Return the images of a disk, from the top."""
+    return list(vm.disk(target).xpath(".//source/@file"))
+
+
+def check_disks(vm: MarkedVm, old: int, new: int, *targets: str) -> None:
+    """Check that a confined VM has kept the mark of its disks, and can write another one."""
+    enforced_profile(vm.host, vm.name)
+    for target in targets:
+        assert vm.read(target) == old
+        vm.write(new, target)
+        assert vm.read(target) == new
+
+
+def test_linked_clone_with_seed_and_hotplug(vm: MarkedVm, golden: str) -> None:
+    vm.ensure(**CLONE, **SEED, cdroms=[{"path": ""}])
+    foreign = vm.image("foreign.qcow2")
+    assert writable(HOST, vm.name, vm.path(), golden, foreign) == [vm.path()]
+
+    medium = vm.image("medium", "raw")
+    assert not vm.ensure(disks=[ROOT, DATA], cdroms=[{"pool": POOL, "volume": "medium"}])["restart_required"]
+    assert medium in vm.live.xpath("devices/disk[@device='cdrom']/source/@file")
+    # libvirt generates the profile again when a medium is ejected.
+    vm.ensure(cdroms=[{"path": ""}])
+    check_disks(vm, 0, 1, "vdb")
+
+
+def test_full_clone_with_ignition_and_kernel(vm: MarkedVm) -> None:
+    kernel, initrd = vm.image("kernel", "raw"), vm.image("initrd", "raw")
+    # The header of Linux with boot protocol 2.02.
+    vm.sh(
+        "python3", "-c", rf"open('{kernel}', 'wb').write(bytes(0x202) + b'HdrS\2\2' + bytes(9) + b'\1' + bytes(16000))"
+    )
+    files = {"ignition": {"ignition": {"version": "3.4.0"}}, "kernel": kernel, "initrd": initrd}
+    vm.ensure(**{**CLONE, "state": "paused"}, clone="full", **files)
+    assert writable(HOST, vm.name, *chain(vm), kernel) == [vm.path()]
+
+
+def test_stateless_vm(vm: MarkedVm) -> None:
+    vm.ensure(**CLONE, stateless=True)
+    assert writable(HOST, vm.name, *chain(vm)) == chain(vm)[:1]
+
+
+def test_uefi_and_tpm_are_reverted(vm: MarkedVm, golden: str) -> None:
+    vm.ensure(**{**CLONE, **UEFI})
+    root = vm.path()
+    for state in ("present", "reverted", "absent"):
+        assert snapshot(vm, "s1", state) == []
+    assert chain(vm) == [root, golden]
+    variables = vm.live.findtext("os/nvram")
+    assert writable(HOST, vm.name, variables) == [variables]
+
+
+@pytest.mark.parametrize("memory", [False, True], ids=["disks", "memory"])
+def test_merge(vm: MarkedVm, golden: str, memory: bool) -> None:
+    """After the revert, the profile denies writing to all backing images."""
+    vm.ensure(**CLONE, disks=[ROOT, DATA])
+    root, data = vm.path(), vm.path("vdb")
+    for mark in (1, 2, 3):
+        vm.write(mark)
+        snapshot(vm, f"s{mark}", memory=memory and mark == 3)
+    assert vm.config.xpath("devices/disk[1]//source/@file") == chain(vm)
+    vm.write(4)
+    snapshot(vm, "s3", "reverted")
+
+    # This merges two backing images, and changes the header of a third one.
+    assert snapshot(vm, "s1", "absent") == []
+    assert len(chain(vm)) == 4
+    assert writable(HOST, vm.name, *chain(vm)) == [vm.path()]
+    assert vm.config.xpath("devices/disk[1]//source/@file") == chain(vm)
+    check_disks(vm, 3, 5, "vda")
+    vm.write(5, "vdb")
+
+    assert snapshot(vm, "s2", "absent", children=True) == []
+    assert (chain(vm), chain(vm, "vdb")) == ([root, golden], [data])
+    check_disks(vm, 5, 6, "vda", "vdb")
+
+
+def restarted_with_snapshot(vm: MarkedVm) -> list[str]:
+    """Create a clone with the mark 1 in the overlay of snapshot s1, and return its images."""
+    vm.ensure(**{**CLONE, "state": "stopped"})
+    snapshot(vm, "s1")
+    vm.domain.create()
+    vm.write(1)
+    return chain(vm)
+
+
+def test_denied_merge_is_completed(vm: MarkedVm) -> None:
+    images = restarted_with_snapshot(vm)
+    deletion = {"vm": vm.name, "name": "s1", "state": "absent"}
+    # This is the state of a run that has not changed the profile.
+    vm.modules.kill_after_call(HOST, "kvm_snapshot", "virDomain.blockJobInfo", **deletion)
+    commit = f"virsh blockcommit {vm.name} vda --active --shallow 2>&1 || true"
+    assert "Permission denied" in vm.sh("sh", "-c", commit)
+    assert "run this task of kvm_snapshot again" in vm.expect_error(vcpus=2)
+
+    vm.modules.kill_after_call(HOST, "kvm_snapshot", "virDomain.blockCommit", **deletion)
+    assert writable(HOST, vm.name, *images) == images[:2]
+
+    assert snapshot(vm, "s1", "absent") == []
+    assert chain(vm) == images[1:]
+    assert writable(HOST, vm.name, *images[1:]) == images[1:2]
+    assert not vm.ensure(state="running")["changed"]
+    check_disks(vm, 1, 2, "vda")
+
+
+def test_incomplete_chain_is_repaired(vm: MarkedVm, golden: str) -> None:
+    vm.ensure(**{**CLONE, "state": "stopped"})
+    vm.virsh("snapshot-create-as", "s1", "--disk-only")
+    with pytest.raises(libvirt.libvirtError, match="Permission denied"):
+        vm.domain.create()
+    assert snapshot(vm, "s1") == []
+    assert not vm.run("kvm_snapshot", vm=vm.name, name="s1")["changed"]
+    vm.domain.create()
+    assert writable(HOST, vm.name, vm.path(), golden) == [vm.path()]
+
+
+def test_remote_merge_waits(vm: MarkedVm) -> None:
+    images = restarted_with_snapshot(vm)
+    assert "AppArmor confines the VM; run" in vm.snapshot("s1", "absent", uri=f"qemu+ssh://root@{HOST}/system")
+    assert chain(vm) == images
+    assert not vm.ensure(state="running")["changed"]
+    assert snapshot(vm, "s1", "absent") == []
+    assert (chain(vm), vm.read()) == (images[1:], 1)
+
+
+def test_disk_move(vm: MarkedVm, golden: str) -> None:
+    add_pool(vm.modules, HOST, OTHER)
+    vm.ensure(**CLONE, disks=[ROOT, DATA])
+    for target in ("vda", "vdb"):
+        vm.write(1, target)
+    assert_success(vm.modules(HOST, "kvm_migrate", name=vm.name, move_disks=[{"pool": OTHER}]))
+    assert {Path(vm.path(target)).parent.name for target in ("vda", "vdb")} == {OTHER}
+    assert (chain(vm)[1:], writable(HOST, vm.name, golden)) == ([golden], [])
+    check_disks(vm, 1, 2, "vda", "vdb")
+
+
+@pytest.fixture(scope="module")
+def _destination(lab: Lab, run_module: Modules) -> Iterator[None]:
+    """A second host with the same pool and template. QEMU has certificates on both hosts."""
+    hosts = [HOST, DESTINATION]
+    clean(lab, DESTINATION)
+    add_pool(run_module, DESTINATION, POOL)
+    add_template(lab, run_module, DESTINATION)
+
+    def trust(host: str, phase: str, **options: Any) -> dict[str, Any]:
+        return assert_success(run_module(host, "kvm_host_trust", phase=phase, name=host, **options))
+
+    cluster = {"cluster": hosts, "hosts": [trust(host, "prepare", peers=hosts)["host"] for host in hosts]}
+    certificates = trust(HOST, "sign", ca_directory="/data/ca", **cluster)["certificates"]
+    for host in hosts:
+        trust(host, "trust", certificate=certificates[host], **cluster)
+    yield
+    for host in hosts:
+        trust(host, "remove")
+    clean(lab, DESTINATION)
+
+
+def migrate(vm: MarkedVm, **options: Any) -> MarkedVm:
+    assert_success(vm.modules(HOST, "kvm_migrate", name=vm.name, destination=DESTINATION, **options))
+    return replace(vm, host=DESTINATION)
+
+
+@pytest.mark.usefixtures("_destination")
+def test_migration_copies_disks(vm: MarkedVm, golden: str) -> None:
+    vm.ensure(**{**CLONE, **UEFI}, **SEED, disks=[ROOT, DATA])
+    for target in ("vda", "vdb"):
+        vm.write(1, target)
+    moved = migrate(vm, encryption="tls")
+    moved.domain.resume()
+    assert (chain(moved)[1:], writable(DESTINATION, vm.name, golden)) == ([golden], [])
+    check_disks(moved, 1, 2, "vda", "vdb")
+    moved.domain.destroy()
+
+
+@pytest.mark.usefixtures("_destination")
+def test_migration_with_shared_storage(vm: MarkedVm, lab: Lab) -> None:
+    with nfs_export(lab, SERVER):
+        try:
+            for host in (HOST, DESTINATION):
+                source = {"host": SERVER, "dir": "/export", "format": "nfs"}
+                add_pool(vm.modules, host, SHARED, type="netfs", source=source)
+            vm.ensure(**SMALL, pool=SHARED, disks=[DATA])
+            data = vm.path()
+            snapshot(vm, "s1")
+            vm.write(1)
+            moved = migrate(vm, encryption="tunnel")
+            assert snapshot(moved, "s1", "absent") == []
+            assert chain(moved) == [data]
+            check_disks(moved, 1, 2, "vda")
+        finally:
+            for host in (HOST, DESTINATION):
+                remove_all(lab.libvirt(host), vm.name)
+                remove_all(lab.libvirt(host), SHARED)
