@@ -135,28 +135,29 @@ def test_uefi_and_tpm_are_reverted(vm: MarkedVm, golden: str) -> None:
 
 
 @pytest.mark.parametrize("memory", [False, True], ids=["disks", "memory"])
-def test_merge(vm: MarkedVm, golden: str, memory: bool) -> None:
-    """After the revert, the profile denies writing to all backing images."""
-    vm.ensure(**CLONE, disks=[ROOT, DATA])
-    root, data = vm.path(), vm.path("vdb")
-    for mark in (1, 2, 3):
-        vm.write(mark)
-        snapshot(vm, f"s{mark}", memory=memory and mark == 3)
-    assert vm.config.xpath("devices/disk[1]//source/@file") == chain(vm)
-    vm.write(4)
-    snapshot(vm, "s3", "reverted")
-
-    # This merges two backing images, and changes the header of a third one.
+def test_merge_after_revert(vm: MarkedVm, golden: str, memory: bool) -> None:
+    vm.ensure(**CLONE)
+    root = vm.path()
+    snapshot(vm, "s1", memory=memory)
+    assert vm.config.xpath("devices/disk//source/@file")[1:] == [root, golden]
+    snapshot(vm, "s1", "reverted")
+    vm.write(1)
     assert snapshot(vm, "s1", "absent") == []
-    assert len(chain(vm)) == 4
-    assert writable(HOST, vm.name, *chain(vm)) == [vm.path()]
-    assert vm.config.xpath("devices/disk[1]//source/@file") == chain(vm)
-    check_disks(vm, 3, 5, "vda")
-    vm.write(5, "vdb")
+    assert chain(vm) == [root, golden]
+    check_disks(vm, 1, 2, "vda")
 
-    assert snapshot(vm, "s2", "absent", children=True) == []
-    assert (chain(vm), chain(vm, "vdb")) == ([root, golden], [data])
-    check_disks(vm, 5, 6, "vda", "vdb")
+
+def test_merge_of_backing_images(vm: MarkedVm) -> None:
+    """The merge writes to one backing image, and changes the header of another one."""
+    vm.ensure(**{**CLONE, "state": "stopped"})
+    for name in ("s1", "s2", "s3"):
+        snapshot(vm, name)
+    vm.domain.create()
+    top, upper, _merged, root, golden = chain(vm)
+    assert snapshot(vm, "s1", "absent") == []
+    assert chain(vm) == vm.config.xpath("devices/disk//source/@file") == [top, upper, root, golden]
+    assert f"backing file: {root}\n" in vm.sh("qemu-img", "info", "-U", upper)
+    assert writable(HOST, vm.name, top, upper, root, golden) == [top]
 
 
 def restarted_with_snapshot(vm: MarkedVm) -> list[str]:
