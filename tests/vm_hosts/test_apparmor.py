@@ -139,7 +139,7 @@ def test_merge_after_revert(vm: MarkedVm, golden: str, memory: bool) -> None:
     vm.ensure(**CLONE)
     root = vm.path()
     snapshot(vm, "s1", memory=memory)
-    assert vm.config.xpath("devices/disk//source/@file")[1:] == [root, golden]
+    assert vm.config.xpath("devices/disk[1]//source/@file")[1:] == [root, golden]
     snapshot(vm, "s1", "reverted")
     vm.write(1)
     assert snapshot(vm, "s1", "absent") == []
@@ -155,7 +155,7 @@ def test_merge_of_backing_images(vm: MarkedVm) -> None:
     vm.domain.create()
     top, upper, _merged, root, golden = chain(vm)
     assert snapshot(vm, "s1", "absent") == []
-    assert chain(vm) == vm.config.xpath("devices/disk//source/@file") == [top, upper, root, golden]
+    assert chain(vm) == vm.config.xpath("devices/disk[1]//source/@file") == [top, upper, root, golden]
     assert f"backing file: {root}\n" in vm.sh("qemu-img", "info", "-U", upper)
     assert writable(HOST, vm.name, top, upper, root, golden) == [top]
 
@@ -231,7 +231,7 @@ def _destination(lab: Lab, run_module: Modules) -> Iterator[None]:
         return assert_success(run_module(host, "kvm_host_trust", phase=phase, name=host, **options))
 
     cluster = {"cluster": hosts, "hosts": [trust(host, "prepare", peers=hosts)["host"] for host in hosts]}
-    certificates = trust(HOST, "sign", ca_directory="/data/ca", **cluster)["certificates"]
+    certificates = trust(HOST, "sign", ca_directory="/data/ca", **cluster)["host"]["certificates"]
     for host in hosts:
         trust(host, "trust", certificate=certificates[host], **cluster)
     yield
