@@ -30,11 +30,16 @@ def backing_element(path: str, image_format: str) -> Any:
     return layer
 
 
+def has_apparmor(host: Hypervisor) -> bool:
+    """Return whether libvirt confines the VMs of a host with AppArmor."""
+    capabilities = parse_xml(host.cached("capabilities", host.connection.getCapabilities))
+    return capabilities.find("host/secmodel[model='apparmor']") is not None
+
+
 def complete_chains(host: Hypervisor, tree: Any) -> bool:
     """Add the missing ends of backing chains to a domain XML, if the host has AppArmor. Return whether it changed."""
     ends = tree.xpath("devices/disk//backingStore[source/@file][not(backingStore)]")
-    capabilities = host.cached("capabilities", host.connection.getCapabilities) if ends else "<none/>"
-    if parse_xml(capabilities).find("host/secmodel[model='apparmor']") is None:
+    if not (ends and has_apparmor(host)):
         return False
     for end in ends:
         _extend(host, end)
