@@ -7,3 +7,6 @@ bugfixes:
   - >-
     kvm_snapshot - linked clones with external snapshots start on hosts with AppArmor, which denied reading the image of
     their template. Run ``kvm_snapshot`` again for clones that already have snapshots.
+  - >-
+    kvm_migrate, kvm_vm - migrate running linked clones with external snapshots, and restore their saved state, on hosts
+    with AppArmor.

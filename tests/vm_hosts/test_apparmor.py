@@ -199,6 +199,14 @@ def test_incomplete_chain_is_repaired(vm: MarkedVm, golden: str) -> None:
     assert writable(HOST, vm.name, vm.path(), golden) == [vm.path()]
 
 
+def test_saved_clone_with_snapshot(vm: MarkedVm, golden: str) -> None:
+    vm.ensure(**CLONE)
+    snapshot(vm, "s1")
+    vm.ensure(state="saved")
+    vm.ensure(state="running")
+    assert writable(HOST, vm.name, vm.path(), golden) == [vm.path()]
+
+
 def test_remote_merge_waits(vm: MarkedVm) -> None:
     images = restarted_with_snapshot(vm)
     assert "AppArmor confines the VM; run" in vm.snapshot("s1", "absent", uri=f"qemu+ssh://root@{HOST}/system")
@@ -264,13 +272,15 @@ def test_migration_with_shared_storage(vm: MarkedVm, lab: Lab) -> None:
             for host in (HOST, DESTINATION):
                 source = {"host": SERVER, "dir": "/export", "format": "nfs"}
                 add_pool(vm.modules, host, SHARED, type="netfs", source=source)
-            vm.ensure(**SMALL, pool=SHARED, disks=[DATA])
-            data = vm.path()
+            base, data = f"/data/{SHARED}/base.qcow2", f"/data/{SHARED}/data.qcow2"
+            vm.sh("qemu-img", "create", "-q", "-f", "qcow2", base, "1M")
+            vm.sh("qemu-img", "create", "-q", "-f", "qcow2", "-b", base, "-F", "qcow2", data)
+            vm.ensure(**SMALL, disks=[{"path": data, "format": "qcow2"}])
             snapshot(vm, "s1")
             vm.write(1)
             moved = migrate(vm, encryption="tunnel")
             assert snapshot(moved, "s1", "absent") == []
-            assert chain(moved) == [data]
+            assert chain(moved) == [data, base]
             check_disks(moved, 1, 2, "vda")
         finally:
             for host in (HOST, DESTINATION):

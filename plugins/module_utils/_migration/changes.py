@@ -20,9 +20,10 @@ from .._core.errors import KvmError
 from .._core.hypervisor import Hypervisor, from_libvirt_error
 from .._core.libs import libvirt
 from .._core.plan import Change
-from .._core.xml import parse_xml, remove_all
+from .._core.xml import parse_xml, remove_all, to_xml
 from .._domain_xml.metadata import read_metadata
 from .._libvirt.filters import combination, groups_of, plan_filter
+from .._storage.backing_chains import complete_chains
 from .._storage.changes import require_volume
 from .._storage.formats import known_format, record_formats
 from .._storage.gate import ImageInUse, delete_volumes
@@ -196,7 +197,7 @@ class MigrateRunning(Migrate):
             if has_custom_variables(xml) or domain.state()[0] == libvirt.VIR_DOMAIN_PAUSED:
                 remove_all(xml, "devices/tpm")
                 copy_state_files(host, peer(host, self.spec.uri), xml, self.disks.variables)
-        parameters, flags = self._parameters(domain), self._flags()
+        parameters, flags = self._parameters(host, domain), self._flags()
         controller = Controller(domain, self.spec, self.report)
         controller.run(lambda vm: vm.migrateToURI3(self.spec.uri, parameters, flags))
 
@@ -222,16 +223,16 @@ class MigrateRunning(Migrate):
         )
         return sum(always) + sum(flag for flag, condition in conditions.items() if condition)
 
-    def _parameters(self, domain: Any) -> dict[str, Any]:
+    def _parameters(self, host: Hypervisor, domain: Any) -> dict[str, Any]:
         spec, copied = self.spec, [copy.target for copy in self.disks.copies if copy.by_qemu]
         parameters = connection_parameters(spec, self.encryption)
         if copied:
             parameters[libvirt.VIR_MIGRATE_PARAM_MIGRATE_DISKS] = copied
         if spec.connections > 1:
             parameters[libvirt.VIR_MIGRATE_PARAM_PARALLEL_CONNECTIONS] = spec.connections
-        if self.disks.paths or self.disks.rewritten:
-            live, config = _SECURE | _MIGRATABLE, _SECURE | _INACTIVE
-            parameters[libvirt.VIR_MIGRATE_PARAM_DEST_XML] = self.for_destination(domain.XMLDesc(live))
+        live, config = parse_xml(domain.XMLDesc(_SECURE | _MIGRATABLE)), _SECURE | _INACTIVE
+        if complete_chains(host, live) or self.disks.paths or self.disks.rewritten:
+            parameters[libvirt.VIR_MIGRATE_PARAM_DEST_XML] = self.for_destination(to_xml(live))
             parameters[libvirt.VIR_MIGRATE_PARAM_PERSIST_XML] = self.for_destination(domain.XMLDesc(config))
         return parameters
 

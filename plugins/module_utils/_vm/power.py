@@ -15,9 +15,10 @@ from .._core.hypervisor import NO_DOMAIN, OPERATION_INVALID, Hypervisor
 from .._core.libs import libvirt
 from .._core.plan import Change
 from .._core.wait import wait_for
-from .._core.xml import to_xml
+from .._core.xml import parse_xml, to_xml
 from .._domain_xml.properties.boot import boot_first
 from .._libvirt.domain_status import has_stopped
+from .._storage.backing_chains import complete_chains, has_apparmor
 from .state import config_of, require_domain
 
 _START_PAUSED = 1  # VIR_DOMAIN_START_PAUSED
@@ -52,6 +53,13 @@ class PowerTransition(Change):
         return ("state", None, self.after)
 
 
+def _complete_saved_state(host: Hypervisor, domain: Any) -> None:
+    if has_apparmor(host):
+        saved = parse_xml(domain.managedSaveGetXMLDesc(libvirt.VIR_DOMAIN_SAVE_IMAGE_XML_SECURE))
+        if complete_chains(host, saved):
+            domain.managedSaveDefineXML(to_xml(saved), 0)
+
+
 class Start(PowerTransition):
     """Start the VM, or resume it from its saved state."""
 
@@ -60,6 +68,8 @@ class Start(PowerTransition):
     def apply(self, host: Hypervisor) -> None:
         domain = require_domain(host, self.vm)
         was_saved = domain.hasManagedSaveImage()
+        if was_saved:
+            _complete_saved_state(host, domain)
         with _unless_reached(domain.isActive):
             domain.create()
         # A VM that was paused when it was saved is paused again.
@@ -180,7 +190,9 @@ class Save(PowerTransition):
     summary, after = "save", "saved"
 
     def apply(self, host: Hypervisor) -> None:
-        require_domain(host, self.vm).managedSave(0)
+        domain = require_domain(host, self.vm)
+        domain.managedSave(0)
+        _complete_saved_state(host, domain)
 
 
 @dataclass(frozen=True)

@@ -46,7 +46,7 @@ class FakeLibvirtObject:
 def host_with_vm(domain: FakeLibvirtObject | None) -> Hypervisor:
     """Return a hypervisor with one VM, or without VMs."""
     result = failure(NO_DOMAIN) if domain is None else domain
-    return Hypervisor(FakeLibvirtObject(lookupByName=result), "fake:///")
+    return Hypervisor(FakeLibvirtObject(getCapabilities="<capabilities/>", lookupByName=result), "fake:///")
 
 
 class FakeImageUse:
