@@ -390,7 +390,7 @@ def test_stateless_vm_starts_after_a_merge_into_a_disk_of_the_type_volume(marked
     marked.write(1)
     marked.ensure(stateless=True)
     marked.snapshot("s1", "absent")
-    marked.ensure(state="stopped", force=True, timeout=0)
+    marked.ensure(state="stopped", force=True, timeout=1)
     assert marked.read() == 1
     marked.ensure(state="running")
 
