@@ -172,6 +172,7 @@ VARIABLES = {
         "cockpit",
         "exporters",
         "extra_packages",
+        "pools",
         "firewall",
         "guest_shutdown",
         "ha_addresses",
