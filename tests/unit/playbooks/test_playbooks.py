@@ -57,7 +57,9 @@ def test_every_task_passes_the_uri(file: Path) -> None:
     # The tasks of a block share its variables. The installation of packages does not use libvirt.
     calls += re.findall(r"ansible\.builtin\.include_role:\s+name: kvmops(?!\S+\s+tasks_from: install)", text)[:1]
     prefix = "kvm" if file in PLAYBOOKS else file.parts[-3]
-    assert text.count(f'uri: "{{{{ {prefix}_uri | default(omit) }}}}"\n') == len(calls)
+    # Disk locks are a setting of the machine, whichever URI its pools use.
+    uri = "qemu:///system" if file.name == "locks.yml" else f'"{{{{ {prefix}_uri | default(omit) }}}}"'
+    assert text.count(f"uri: {uri}\n") == len(calls)
 
 
 def test_every_inventory_variable_is_documented() -> None:

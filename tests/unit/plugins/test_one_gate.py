@@ -63,7 +63,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_vm/migrated.py:record_migrated write_text",
     },
     "snapshots, whose images are removed separately, or are part of the images that the VM uses": {
-        "module_utils/_snapshot/changes.py:apply delete",
+        "module_utils/_snapshot/changes.py:_delete delete",
     },
     "volumes that this run has created, uploads that the gate has checked, and growth": {
         "module_utils/_storage/new_volumes.py:convert_into qemu-img convert",
