@@ -57,13 +57,13 @@ def module(name: str) -> Any:
 
 def entry_options() -> dict[str, Any]:
     """Return the options of networks, pools, and templates in inventories, without the defaults of a template."""
-    template = module("module_utils._template_publish.spec").template_options()
+    template = module("module_utils._template.publish.spec").template_options()
     return {
-        "network": module("module_utils._network.spec").network_options(),
-        "cluster_network": module("module_utils._host_network.spec").NETWORK_OPTIONS,
-        "uplink": module("module_utils._host_network.spec").UPLINK_OPTIONS,
-        "pool": module("module_utils._pool.spec").pool_options(),
-        "security_group": module("module_utils._security_group.spec").security_group_options(),
+        "network": module("module_utils._network.virtual.spec").network_options(),
+        "cluster_network": module("module_utils._network.host.spec").NETWORK_OPTIONS,
+        "uplink": module("module_utils._network.host.spec").UPLINK_OPTIONS,
+        "pool": module("module_utils._storage.pool.spec").pool_options(),
+        "security_group": module("module_utils._network.security_group.spec").security_group_options(),
         "template": {name: entry for name, entry in template.items() if name != "defaults" and name[0] != "_"},
     }
 
@@ -71,11 +71,14 @@ def entry_options() -> dict[str, Any]:
 def generate() -> dict[Path, str]:
     """Return the expected content of each generated file."""
     sys.path.insert(0, str(link_collection()))
-    vm = format_json(module("module_utils._vm.option_schema").index())
+    vm = format_json(module("module_utils._vm.lifecycle.option_schema").index())
     entries = format_json(entry_options())
     return {
-        ROOT / "plugins/module_utils/_domain_xml/argument_spec_data.py": TEXT.format(
-            title="Argument spec and device classes of VMs.", source="_vm/option_schema.py", name="INDEX", data=vm
+        ROOT / "plugins/module_utils/_xml/domain/argument_spec_data.py": TEXT.format(
+            title="Argument spec and device classes of VMs.",
+            source="_vm/lifecycle/option_schema.py",
+            name="INDEX",
+            data=vm,
         ),
         ROOT / "plugins/plugin_utils/_entry_options.py": TEXT.format(
             title="Options of the networks, storage pools, and templates of an inventory.",

@@ -13,7 +13,7 @@ from ansible.errors import AnsibleActionFail, AnsibleError
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ..module_utils._host_network.trial import APPLIED, CONFIRMED, PENDING, RESTORED
+from ..module_utils._network.host.trial import APPLIED, CONFIRMED, PENDING, RESTORED
 
 Result = dict[str, Any]
 

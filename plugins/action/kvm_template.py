@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..module_utils._image.formats import image_format
-from ..module_utils._image.image_ref import Checksum, ImageRef
+from ..module_utils._storage.image.formats import image_format
+from ..module_utils._storage.image.image_ref import Checksum, ImageRef
 from ..plugin_utils._transfer import TransferAction
 
 

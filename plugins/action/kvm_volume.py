@@ -12,8 +12,8 @@ from typing import Any
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ..module_utils._core.errors import KvmError
-from ..module_utils._image.image_ref import ImageRef
-from ..module_utils._volume.spec import read_image
+from ..module_utils._storage.image.image_ref import ImageRef
+from ..module_utils._storage.volume.spec import read_image
 from ..plugin_utils._atomic_download import AtomicDownload
 from ..plugin_utils._transfer import TransferAction
 from ..plugin_utils._transfer_progress import file_size, report_progress

@@ -38,7 +38,7 @@ from typing import Any, Callable
 
 def host_problems(results: dict[str, Any]) -> list[str]:
     """Return the problems of all hosts."""
-    from ansible_collections.kvmops.datacenter.plugins.module_utils._host_check.comparison import cluster_problems
+    from ansible_collections.kvmops.datacenter.plugins.module_utils._host.check.comparison import cluster_problems
 
     return cluster_problems(results)
 

@@ -199,9 +199,9 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.deleting import connect_for_deletions
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.purge import check_moved, specs_to_purge
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.resource import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.purge import check_moved, specs_to_purge
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import (
     converge_vms,
     fleet_options,
     fleet_specs,

@@ -233,14 +233,14 @@ restart_required:
   sample: []
 """
 
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.phases import run_phase
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.spec import module_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (
     KvmModule,
     connection_options,
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.phases import run_phase
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.spec import module_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.machine import local_machine
 
 

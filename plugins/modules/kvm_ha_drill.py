@@ -143,7 +143,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
     timeout_option,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._drill.phases import run_phase
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.drill.phases import run_phase
 
 
 def main() -> None:

@@ -170,8 +170,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     timeout_option,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_setup.plan import configure_host
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_setup.spec import host_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.setup.plan import configure_host
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.setup.spec import host_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.machine import local_machine
 
 

@@ -143,7 +143,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     connection_options,
     module_result,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_check.report import check_host, check_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.check.report import check_host, check_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.machine import local_machine
 
 

@@ -284,8 +284,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.query import apply_query, query_option
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host.capabilities import baseline
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host.state import read_host
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.capabilities import baseline
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.state import read_host
 
 
 def main() -> None:

@@ -246,8 +246,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     timeout_option,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network.plan import configure_networks
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network.spec import host_network_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host.plan import configure_networks
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host.spec import host_network_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.machine import local_machine
 
 

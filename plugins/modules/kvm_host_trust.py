@@ -171,7 +171,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_trust.phases import run_phase, trust_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.trust.phases import run_phase, trust_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.machine import local_machine
 
 

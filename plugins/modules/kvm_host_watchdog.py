@@ -104,9 +104,9 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.watchdog.plan import configure_watchdog
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.watchdog.spec import watchdog_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.machine import local_machine
-from ansible_collections.kvmops.datacenter.plugins.module_utils._watchdog.plan import configure_watchdog
-from ansible_collections.kvmops.datacenter.plugins.module_utils._watchdog.spec import watchdog_options
 
 
 def main() -> None:

@@ -100,8 +100,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.query import apply_query, query_option
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host.capabilities import capabilities_facts
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.images import OsImage, os_images
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.capabilities import capabilities_facts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.images import OsImage, os_images
 
 
 def main() -> None:

@@ -195,7 +195,7 @@ result:
 from ..module_utils._core.hypervisor import connect
 from ..module_utils._core.module import KvmModule, connection_options, module_result, timeout_option
 from ..module_utils._core.query import apply_query, query_option
-from ..module_utils._media.listing import MediaQuery, read_media
+from ..module_utils._storage.media.listing import MediaQuery, read_media
 
 
 def main() -> None:

@@ -306,22 +306,22 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import deletion_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
-from ansible_collections.kvmops.datacenter.plugins.module_utils._disk_move.resource import converge_moves
-from ansible_collections.kvmops.datacenter.plugins.module_utils._disk_move.spec import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.resource import converge_moves
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.spec import (
     disk_move_options,
     disk_move_specs,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._migration.resource import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration.resource import (
     Progress,
     converge_migrations,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._migration.spec import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration.spec import (
     check_options,
     migration_options,
     migration_specs,
     selected_names,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.deleting import connect_for_deletions
 
 
 def main() -> None:

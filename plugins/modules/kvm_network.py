@@ -524,8 +524,11 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import connection_options, module_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import converge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import ListModule
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.resource import NETWORK
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.spec import NetworkSpec, network_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.resource import NETWORK
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.spec import (
+    NetworkSpec,
+    network_options,
+)
 
 
 def main() -> None:

@@ -72,7 +72,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
     timeout_option,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network.verification import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host.verification import (
     networks_by_host,
     verify,
 )

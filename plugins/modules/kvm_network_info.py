@@ -59,7 +59,10 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.query import apply_query, query_option
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.state import network_facts, read_network
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.state import (
+    network_facts,
+    read_network,
+)
 
 
 def main() -> None:

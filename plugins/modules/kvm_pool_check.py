@@ -164,8 +164,11 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     connection_options,
     module_result,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.deprecated_check import run_step
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.shared_check import check_options, check_pools
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.deprecated_check import run_step
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.shared_check import (
+    check_options,
+    check_pools,
+)
 
 
 def main() -> None:

@@ -110,8 +110,11 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.query import apply_query, query_option
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.discovery import find_options, find_sources
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.state import pool_facts, read_pool
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.discovery import (
+    find_options,
+    find_sources,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.state import pool_facts, read_pool
 
 
 def main() -> None:

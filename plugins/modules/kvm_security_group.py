@@ -151,8 +151,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import connection_options, module_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import converge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import ListModule
-from ansible_collections.kvmops.datacenter.plugins.module_utils._security_group.resource import SECURITY_GROUP
-from ansible_collections.kvmops.datacenter.plugins.module_utils._security_group.spec import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.security_group.resource import SECURITY_GROUP
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.security_group.spec import (
     GroupSpec,
     security_group_options,
 )

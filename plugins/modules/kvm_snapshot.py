@@ -207,9 +207,12 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import deletion_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
-from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot.resource import converge_snapshots
-from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot.spec import snapshot_options, snapshot_specs
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.deleting import connect_for_deletions
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.snapshot.resource import converge_snapshots
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.snapshot.spec import (
+    snapshot_options,
+    snapshot_specs,
+)
 
 
 def main() -> None:

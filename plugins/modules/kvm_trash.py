@@ -156,7 +156,7 @@ plan:
 from ..module_utils._core.hypervisor import connect
 from ..module_utils._core.module import KvmModule, connection_options, module_result
 from ..module_utils._core.resource_module import bulk_result
-from ..module_utils._trash.resource import converge_trash, trash_options
+from ..module_utils._vm.trash.resource import converge_trash, trash_options
 
 
 def main() -> None:

@@ -112,8 +112,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.query import apply_query, query_option
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.maintenance import in_maintenance
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.in_use import image_use
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.facts import read_vms
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.in_use import image_use
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.facts import read_vms
 
 
 def main() -> None:

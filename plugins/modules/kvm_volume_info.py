@@ -164,7 +164,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.query import apply_query, query_option
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.listing import read_volumes
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.listing import read_volumes
 
 
 def main() -> None:

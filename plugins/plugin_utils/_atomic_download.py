@@ -11,7 +11,7 @@ from contextlib import contextmanager, suppress
 from typing import Any
 
 from ..module_utils._core.errors import KvmError, ValidationError
-from ..module_utils._image.image import digests_of
+from ..module_utils._storage.image.image import digests_of
 
 
 class AtomicDownload:

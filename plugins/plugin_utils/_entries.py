@@ -13,7 +13,7 @@ from typing import Any, Callable
 
 from ..module_utils._core.arguments import argument_errors
 from ..module_utils._core.errors import ValidationError
-from ..module_utils._domain_xml.argument_spec import member_arguments, template_arguments
+from ..module_utils._xml.domain.argument_spec import member_arguments, template_arguments
 from ._entry_options import OPTIONS
 
 Options = Mapping[str, Any]

@@ -24,7 +24,7 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._core.errors import KvmError, ValidationError
-from ..module_utils._image.image_ref import ImageRef
+from ..module_utils._storage.image.image_ref import ImageRef
 from ._transfer_progress import read_position, report_progress
 
 Options = dict[str, Any]

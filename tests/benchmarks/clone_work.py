@@ -18,7 +18,7 @@ import time
 from typing import Any, Callable
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.resource import converge_vms, fleet_specs
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import converge_vms, fleet_specs
 
 VM = "bench-clone"
 

@@ -16,7 +16,7 @@ from typing import Any, Callable
 
 import libvirt
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.resource import converge_vms, fleet_specs
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import converge_vms, fleet_specs
 
 LIBVIRT_SECONDS = [0.0]
 DEPTH = [0]

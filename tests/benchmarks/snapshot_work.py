@@ -22,9 +22,12 @@ from unittest.mock import patch
 
 import libvirt
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
-from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot.create import CreateSnapshot
-from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot.resource import converge_snapshots
-from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot.spec import snapshot_options, snapshot_specs
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.snapshot.create import CreateSnapshot
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.snapshot.resource import converge_snapshots
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.snapshot.spec import (
+    snapshot_options,
+    snapshot_specs,
+)
 
 SNAPSHOT = "bench"
 FLAGS = libvirt.VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY | libvirt.VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC

@@ -131,7 +131,7 @@ class Hypervisor:
         self.warnings: list[str] = []
         # For each image path, the VMs of this run whose plans use it.
         self.claims: dict[str, set[str]] = {}
-        # VMs of other hosts and of this run by MAC address, and the part of a range that this host uses (_vm/macs.py).
+        # VMs of other hosts and of this run by MAC address, and the part of a range that this host uses.
         self.mac_owners: dict[str, str] = {}
         self.mac_share = (0, 1)
         # Paths of the volumes that this run has created.

@@ -11,9 +11,9 @@ from __future__ import annotations
 from typing import Any
 
 from .._core.dataclass import dataclass
-from .._core.fields import PropertyChange
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Change
+from .._xml.fields import PropertyChange
 from .objects import ObjectType, inactive_xml
 
 

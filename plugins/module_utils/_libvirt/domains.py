@@ -10,7 +10,7 @@ from typing import Any, Callable
 
 from .._core.hypervisor import NO_DOMAIN, NO_DOMAIN_SNAPSHOT, NO_SUPPORT, Hypervisor, lookup_or_none
 from .._core.libs import libvirt
-from .._core.xml import parse_xml
+from .._xml.xml import parse_xml
 
 
 def all_domain_xml(host: Hypervisor) -> list[Any]:

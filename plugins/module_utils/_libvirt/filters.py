@@ -20,7 +20,7 @@ from .._core.errors import ValidationError
 from .._core.hypervisor import NO_NWFILTER, Hypervisor, lookup_or_none
 from .._core.libs import etree
 from .._core.plan import Change
-from .._core.xml import parse_xml, to_xml
+from .._xml.xml import parse_xml, to_xml
 
 BASE, GROUP, COMBINATION = "kvmops-base", "kvmops-group.", "kvmops-nic."
 # Without these settings, bridged traffic bypasses the rules of groups, and libvirt reports no error. The last one is

@@ -9,7 +9,7 @@ import re
 from collections.abc import Sequence
 
 from .._core.hypervisor import Hypervisor
-from .._core.xml import parse_xml
+from .._xml.xml import parse_xml
 
 
 def qemu_user(host: Hypervisor) -> Sequence[str]:

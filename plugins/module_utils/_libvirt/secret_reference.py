@@ -9,8 +9,8 @@ import re
 from typing import Any
 
 from .._core.errors import ValidationError
-from .._core.field_types import Text
-from .._core.xml import Path
+from .._xml.field_types import Text
+from .._xml.xml import Path
 
 _UUID = re.compile(r"[0-9a-f]{8}-?([0-9a-f]{4}-?){3}[0-9a-f]{12}", re.IGNORECASE)
 

@@ -11,8 +11,8 @@ from functools import partial
 from typing import Any
 
 from ...module_utils._core.libs import libvirt
-from ...module_utils._guest.addresses import addresses_from
-from ...module_utils._guest.host_networks import HostNetworks
+from ...module_utils._vm.guest.addresses import addresses_from
+from ...module_utils._vm.guest.host_networks import HostNetworks
 from .parallel import run_parallel
 
 # For each guest, IP addresses by MAC address.

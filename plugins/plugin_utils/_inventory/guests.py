@@ -14,12 +14,12 @@ from typing import Any
 from ...module_utils._core.errors import KvmError
 from ...module_utils._core.hypervisor import NO_DOMAIN, connect, libvirt_errors
 from ...module_utils._core.libs import etree, is_missing, libvirt
-from ...module_utils._core.xml import parse_xml
-from ...module_utils._guest.host_networks import read_networks
 from ...module_utils._libvirt.domain_status import DomainStatus, all_statuses
-from ...module_utils._vm import journal
-from ...module_utils._vm.facts import brief_facts
-from ...module_utils._vm.state import VmState
+from ...module_utils._vm.guest.host_networks import read_networks
+from ...module_utils._vm.lifecycle import journal
+from ...module_utils._vm.lifecycle.facts import brief_facts
+from ...module_utils._vm.lifecycle.state import VmState
+from ...module_utils._xml.xml import parse_xml
 from .addresses import find_addresses
 from .hypervisors import Target
 from .own import hypervisor_addresses

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any
 
-from ...module_utils._guest.host_networks import usable_addresses
+from ...module_utils._vm.guest.host_networks import usable_addresses
 from .naming import Guest
 from .ssh_jump import control_path
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.wait import wait_for
-from ansible_collections.kvmops.datacenter.plugins.module_utils._guest.addresses import agent_responds
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest.addresses import agent_responds
 
 from tests.integration.support.fixtures import TEMPLATE, assert_success
 from tests.integration.support.inventories import Run, parse_inventory

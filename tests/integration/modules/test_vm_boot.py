@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import Path, to_xml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import Path, to_xml
 
 from tests.integration.support.vms import Vm, plan
 

@@ -23,7 +23,7 @@ SHARED, LUN, IMAGE = "/srv/shared/t-locks", "/dev/t-locks-lun", "/var/lib/t-lock
 POOL = {"name": f"{PREFIX}pool", "target": SHARED, "shared": True}
 SETTINGS = ("/etc/libvirt/qemu.conf", "/etc/libvirt/qemu-lockd.conf")
 BACKUP = "/root/t-locks"
-IMAGE_LOCKS = ROOT / "plugins" / "module_utils" / "_storage" / "image_locks.py"
+IMAGE_LOCKS = ROOT / "plugins" / "module_utils" / "_storage" / "usage" / "image_locks.py"
 
 
 def run_storage(*options: str) -> Run:

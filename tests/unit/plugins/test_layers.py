@@ -17,60 +17,30 @@ import pytest
 MODULE_UTILS = Path(__file__).parents[3] / "plugins" / "module_utils"
 
 LAYERS = (
-    "_core",
-    "_libvirt",
-    "_image",
-    "_osinfo",
-    "_domain_xml",
-    "_storage",
-    "_media",
-    "_template",
-    "_pool",
-    "_volume",
-    "_network",
-    "_guest",
-    "_ha",
-    "_vm",
-    "_template_publish",
-    "_host",
-    "_system",
-    "_watchdog",
-    "_host_trust",
-    "_host_setup",
-    "_host_check",
-    "_cluster",
-    "_security_group",
-    "_host_network",
-    "_disk_move",
-    "_migration",
-    "_snapshot",
-    "_trash",
-    "_drill",
-    "_placement",
+    *("_core", "_xml", "_libvirt", "_storage.image", "_storage.osinfo", "_xml.domain", "_storage.usage"),
+    *("_storage.media", "_template.library", "_storage.pool", "_storage.volume", "_network.virtual", "_vm.guest"),
+    *("_ha.vms", "_vm.lifecycle", "_template.publish", "_host.facts", "_system", "_ha.watchdog", "_host.trust"),
+    *("_host.setup", "_host.check", "_ha.cluster", "_network.security_group", "_network.host", "_vm.disk_move"),
+    *("_vm.migration", "_vm.snapshot", "_vm.trash", "_ha.drill"),
 )
 
 
-def test_every_package_has_a_layer() -> None:
-    assert sorted(LAYERS) == sorted(path.parent.name for path in MODULE_UTILS.glob("*/__init__.py"))
+def layer_of(file: Path) -> str:
+    """Return the innermost package of `LAYERS` that contains a file, or ""."""
+    parts = file.parent.relative_to(MODULE_UTILS).parts
+    return next((name for name in (".".join(parts[:2]), parts[0]) if name in LAYERS), "")
 
 
-def imported_packages(file: Path) -> Iterator[str]:
-    """Yield the packages of module_utils that a file imports."""
-    package = file.parent.relative_to(MODULE_UTILS).parts
-    for node in ast.walk(ast.parse(file.read_text(encoding="utf-8"))):
-        if isinstance(node, ast.ImportFrom) and node.level > len(package):
-            yield node.module.split(".")[0] if node.module else node.names[0].name
+def test_every_file_has_a_layer() -> None:
+    assert {layer_of(file) for file in MODULE_UTILS.rglob("[a-z]*.py")} == set(LAYERS)
 
 
 @pytest.mark.parametrize("package", LAYERS)
 def test_a_package_only_imports_packages_of_lower_layers(package: str) -> None:
-    allowed = LAYERS[: LAYERS.index(package)]
-    imports = {
-        (str(file.relative_to(MODULE_UTILS)), imported)
-        for file in MODULE_UTILS.joinpath(package).rglob("*.py")
-        for imported in imported_packages(file)
-    }
-    assert {(file, imported) for file, imported in imports if imported not in allowed} == set()
+    allowed = LAYERS[: LAYERS.index(package) + 1]
+    files = [file for file in MODULE_UTILS.rglob("[a-z]*.py") if layer_of(file) == package]
+    imports = [(file, imported) for file in files for imported in imported_files(file)]
+    assert [(file, imported) for file, imported in imports if layer_of(imported) not in allowed] == []
 
 
 def imported_files(file: Path) -> Iterator[Path]:
@@ -94,7 +64,7 @@ def payload(module: Path) -> set[Path]:
 
 
 def test_only_modules_for_vms_and_templates_contain_the_schema_of_devices() -> None:
-    schema = MODULE_UTILS / "_domain_xml" / "devices" / "registry.py"
+    schema = MODULE_UTILS / "_xml" / "domain" / "devices" / "registry.py"
     modules = {file.stem for file in MODULE_UTILS.parent.glob("modules/*.py") if schema in payload(file)}
     assert modules == {
         *("kvm_vm", "kvm_vm_info", "kvm_fleet", "kvm_migrate", "kvm_snapshot", "kvm_trash"),

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 PLUGINS = Path(__file__).parents[3] / "plugins"
-GATE = "module_utils/_storage/gate.py"
+GATE = "module_utils/_storage/usage/gate.py"
 
 # Destructive methods of libvirt volumes, pools, and domains, and of pathlib.Path.
 METHODS = frozenset(
@@ -34,23 +34,23 @@ QEMU_IMG = frozenset({"convert", "resize", "commit", "rebase", "create", "amend"
 # Calls that never access the image of a VM, as "file:function call", by reason.
 ALLOWED: dict[str, set[str]] = {
     "files in temporary directories, and new files": {
-        "module_utils/_ha/cib.py:edit_cib write_text",
-        "module_utils/_image/compression.py:_unzstd os.unlink",
-        "module_utils/_image/qemu_img.py:convert qemu-img convert",
-        "module_utils/_image/qemu_img.py:flatten qemu-img convert",
-        "module_utils/_image/scratch_space.py:scratch_directory shutil.rmtree",
-        "module_utils/_image/scratch_space.py:write truncate",
-        "module_utils/_media/iso_image.py:iso_image write_text",
+        "module_utils/_ha/vms/cib.py:edit_cib write_text",
+        "module_utils/_storage/image/compression.py:_unzstd os.unlink",
+        "module_utils/_storage/image/qemu_img.py:convert qemu-img convert",
+        "module_utils/_storage/image/qemu_img.py:flatten qemu-img convert",
+        "module_utils/_storage/image/scratch_space.py:scratch_directory shutil.rmtree",
+        "module_utils/_storage/image/scratch_space.py:write truncate",
+        "module_utils/_storage/media/iso_image.py:iso_image write_text",
         "module_utils/_libvirt/streams.py:_private_file open",
         "module_utils/_libvirt/streams.py:download_file truncate",
-        "module_utils/_template_publish/installer.py:create_empty_image qemu-img create",
+        "module_utils/_template/publish/installer.py:create_empty_image qemu-img create",
         "plugin_utils/_atomic_download.py:_delete_partial os.unlink",
     },
     "a file on the control node that the user specified as the destination": {
         "plugin_utils/_atomic_download.py:commit os.replace",
     },
     "configuration of the host": {
-        "module_utils/_host_setup/kernel.py:apply open",
+        "module_utils/_host/setup/kernel.py:apply open",
         "module_utils/_system/files.py:apply os.replace",
         "module_utils/_system/files.py:apply os.unlink",
     },
@@ -58,54 +58,54 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_core/locks.py:lock_objects open",
     },
     "records of the collection in /var/lib": {
-        "module_utils/_host_network/trial.py:confirm os.rename",
-        "module_utils/_vm/migrated.py:forget_migrated os.unlink",
-        "module_utils/_vm/migrated.py:record_migrated write_text",
+        "module_utils/_network/host/trial.py:confirm os.rename",
+        "module_utils/_vm/lifecycle/migrated.py:forget_migrated os.unlink",
+        "module_utils/_vm/lifecycle/migrated.py:record_migrated write_text",
     },
     "snapshots, whose images are removed separately, or are part of the images that the VM uses": {
-        "module_utils/_snapshot/changes.py:_delete delete",
+        "module_utils/_vm/snapshot/changes.py:_delete delete",
     },
     "volumes that this run has created, uploads that the gate has checked, and growth": {
-        "module_utils/_storage/new_volumes.py:convert_into qemu-img convert",
-        "module_utils/_storage/new_volumes.py:copy_to_host upload",
-        "module_utils/_storage/new_volumes.py:create_volume createXMLFrom",
-        "module_utils/_storage/new_volumes.py:grow_volume blockResize",
-        "module_utils/_storage/new_volumes.py:grow_volume resize",
-        "module_utils/_storage/new_volumes.py:upload upload",
-        "module_utils/_storage/new_volumes.py:wipe_created wipe",
+        "module_utils/_storage/usage/new_volumes.py:convert_into qemu-img convert",
+        "module_utils/_storage/usage/new_volumes.py:copy_to_host upload",
+        "module_utils/_storage/usage/new_volumes.py:create_volume createXMLFrom",
+        "module_utils/_storage/usage/new_volumes.py:grow_volume blockResize",
+        "module_utils/_storage/usage/new_volumes.py:grow_volume resize",
+        "module_utils/_storage/usage/new_volumes.py:upload upload",
+        "module_utils/_storage/usage/new_volumes.py:wipe_created wipe",
     },
     "the trash, into which only the gate moves images": {
-        "module_utils/_storage/trash_changes.py:_write open",
-        "module_utils/_storage/trash_changes.py:_write os.replace",
-        "module_utils/_storage/trash_changes.py:move_in os.rename",
-        "module_utils/_storage/trash_changes.py:move_out os.rename",
-        "module_utils/_storage/trash_changes.py:remove_part shutil.rmtree",
+        "module_utils/_storage/usage/trash_changes.py:_write open",
+        "module_utils/_storage/usage/trash_changes.py:_write os.replace",
+        "module_utils/_storage/usage/trash_changes.py:move_in os.rename",
+        "module_utils/_storage/usage/trash_changes.py:move_out os.rename",
+        "module_utils/_storage/usage/trash_changes.py:remove_part shutil.rmtree",
     },
     "a file that is opened only to lock it": {
-        "module_utils/_storage/image_locks.py:_refuses_lock open",
+        "module_utils/_storage/usage/image_locks.py:_refuses_lock open",
     },
     "an archive or XML in memory": {
-        "module_utils/_vm/nic_traffic.py:_with_peak build",
-        "module_utils/_snapshot/state_archive.py:write_state open",
+        "module_utils/_vm/lifecycle/nic_traffic.py:_with_peak build",
+        "module_utils/_vm/snapshot/state_archive.py:write_state open",
     },
     "definitions of pools, networks, filters, and snapshots, without data": {
-        "module_utils/_migration/record.py:write_record delete",
+        "module_utils/_vm/migration/record.py:write_record delete",
         "module_utils/_libvirt/changes.py:apply undefine",
-        "module_utils/_network/changes.py:apply undefine",
-        "module_utils/_network/host_checks.py:_check_xml undefine",
-        "module_utils/_security_group/changes.py:apply undefine",
+        "module_utils/_network/virtual/changes.py:apply undefine",
+        "module_utils/_network/virtual/host_checks.py:_check_xml undefine",
+        "module_utils/_network/security_group/changes.py:apply undefine",
     },
     "commands with arguments from callers, which are checked there": {
-        "module_utils/_image/qemu_img.py:_qemu_img qemu-img",
-        "module_utils/_storage/measuring.py:qemu_img qemu-img",
+        "module_utils/_storage/image/qemu_img.py:_qemu_img qemu-img",
+        "module_utils/_storage/usage/measuring.py:qemu_img qemu-img",
     },
     "functions that are only called inside `with unused(...)`, or for a directory": {
-        "module_utils/_pool/changes.py:_build build",
-        "module_utils/_volume/wiping.py:overwrite open",
-        "module_utils/_watchdog/disks.py:plan_disks qemu-img create",
+        "module_utils/_storage/pool/changes.py:_build build",
+        "module_utils/_storage/volume/wiping.py:overwrite open",
+        "module_utils/_ha/watchdog/disks.py:plan_disks qemu-img create",
     },
     "an option with the name of a method": {
-        "module_utils/_volume/plan.py:_plan_delete wipe",
+        "module_utils/_storage/volume/plan.py:_plan_delete wipe",
     },
 }
 

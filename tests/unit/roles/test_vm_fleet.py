@@ -14,7 +14,7 @@ import yaml
 from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.resource import fleet_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import fleet_options
 
 ROLE = Path(__file__).resolve().parents[3] / "roles" / "vm_fleet"
 OPTIONS = yaml.safe_load((ROLE / "meta" / "argument_specs.yml").read_text())["argument_specs"]["main"]["options"]

@@ -13,7 +13,7 @@ import pytest
 if TYPE_CHECKING:
     from tests.unit.plugins.module_utils.fake_libvirt import FakeImageUse
 
-_STORAGE = "ansible_collections.kvmops.datacenter.plugins.module_utils._storage"
+_STORAGE = "ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage"
 
 
 @pytest.fixture

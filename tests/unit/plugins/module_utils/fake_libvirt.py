@@ -14,7 +14,7 @@ from typing import Any, Callable
 
 import libvirt
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import NO_DOMAIN, Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.in_use import Use
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.in_use import Use
 
 
 def failure(code: int) -> libvirt.libvirtError:

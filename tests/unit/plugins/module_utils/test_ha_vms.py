@@ -9,11 +9,11 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml, to_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.checks import move_problems, option_problems
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.definition import ClusterVm, read_vms, write_vms
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.plan import UpdateResource
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.state import Status
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.checks import move_problems, option_problems
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.definition import ClusterVm, read_vms, write_vms
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.plan import UpdateResource
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.state import Status
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 A, B = ClusterVm("a", "1"), ClusterVm("b", "2")
 

@@ -21,9 +21,9 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.testing import patch_module_args
 from ansible_collections.kvmops.datacenter.plugins.doc_fragments import lists
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.discovery import find_options
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.shared_check import check_options
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.changes import volume_xml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.discovery import find_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.shared_check import check_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import volume_xml
 
 from tests.unit.default_host import default_host
 from tests.unit.options import spec_of

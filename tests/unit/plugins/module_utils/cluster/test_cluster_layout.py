@@ -9,12 +9,12 @@ import re
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster import corosync, fencing, resources
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.layout import compute_layout
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.spec import cluster_options
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.timeouts import compute_timeouts
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._drill.plan import check_split
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster import corosync, fencing, resources
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.layout import compute_layout
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.spec import cluster_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.timeouts import compute_timeouts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.drill.plan import check_split
 from lxml import etree
 
 ONLINE = {"online": True}

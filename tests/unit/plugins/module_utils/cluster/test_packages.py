@@ -4,7 +4,7 @@
 """The packages that the options of a cluster require. The installed programs and packages are fakes."""
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster import report
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster import report
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system import distributions
 
 

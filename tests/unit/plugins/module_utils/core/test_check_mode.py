@@ -15,10 +15,10 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import converge
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_backends import existing_volume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.plan_context import PlanContext
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.resource import VOLUME
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.spec import VolumeSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.resource import VOLUME
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.spec import VolumeSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.disk_backends import existing_volume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.plan_context import PlanContext
 
 PARAMS: dict[str, Any] = {
     "assume_present": {

@@ -9,7 +9,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.field_types import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.options import argument
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.field_types import (
     Boolean,
     Integer,
     Mac,
@@ -20,10 +22,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.field_type
     Text,
     TextList,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.fields import Element, Field
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.options import argument
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import Path, parse_xml, remove_element, to_xml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.fields import Element, Field
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import Path, parse_xml, remove_element, to_xml
 
 
 class Sample(Element):

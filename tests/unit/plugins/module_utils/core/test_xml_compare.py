@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml_compare import canonical, differences
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml_compare import canonical, differences
 
 Q = 'xmlns:q="urn:q"'
 DIFFERENCES: list[tuple[str, str, list[tuple[str, str | None, str | None]]]] = [

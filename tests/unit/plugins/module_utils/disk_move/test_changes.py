@@ -17,8 +17,8 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, WaitTimeoutError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml, to_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._disk_move.changes import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import Backing
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.changes import (
     ClearMoveJournal,
     DeleteSourceVolume,
     Move,
@@ -27,10 +27,10 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._disk_move.chang
     MoveStopped,
     UpdateDiskSource,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._disk_move.resource import DISK_MOVE
-from ansible_collections.kvmops.datacenter.plugins.module_utils._disk_move.spec import DiskMove, DiskMoveSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.metadata import NAMESPACE, read_metadata
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.state import Backing
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.resource import DISK_MOVE
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.spec import DiskMove, DiskMoveSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import NAMESPACE, read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import failure
 from tests.unit.plugins.module_utils.vm.fake_context import domain

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.composite_fields import Group
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.fields import Element
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import to_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.devices.char import Source
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.devices.common import VirtioDriver
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.devices.registry import BY_OPTION
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.composite_fields import Group
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.char import Source
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.common import VirtioDriver
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.registry import BY_OPTION
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.fields import Element
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import to_xml
 
 from tests.unit.plugins.module_utils.domain_xml.corpus.driver import canonical
 from tests.unit.plugins.module_utils.vm.fake_context import domain

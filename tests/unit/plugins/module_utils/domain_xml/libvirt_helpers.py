@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import Any
 
 import libvirt
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.fields import PropertyChange
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml, to_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.devices.device import DeviceSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.devices.registry import BY_OPTION
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.device import DeviceSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.registry import BY_OPTION
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.fields import PropertyChange
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 from lxml import etree
 
 from tests.unit.plugins.module_utils.domain_xml.corpus.builder import ORDER

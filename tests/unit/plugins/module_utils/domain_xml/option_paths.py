@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.composite_fields import ElementList, Group
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.fields import Element, Field
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.composite_fields import ElementList, Group
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.fields import Element, Field
 
 
 def field_paths(element: type[Element], prefix: str = "") -> dict[str, Field]:

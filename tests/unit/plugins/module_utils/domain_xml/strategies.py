@@ -8,13 +8,19 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.composite_fields import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.composite_fields import (
     ElementList,
     Group,
     KeyValueMap,
     OrderedList,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.field_types import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.device import Device
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.interface_network import Tags
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.interface_security import (
+    AllowedAddresses,
+    SecurityGroups,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.field_types import (
     Boolean,
     Bytes,
     Integer,
@@ -25,13 +31,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.field_type
     Text,
     TextList,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.fields import Element, Field
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.devices.device import Device
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.devices.interface_network import Tags
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.devices.interface_security import (
-    AllowedAddresses,
-    SecurityGroups,
-)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.fields import Element, Field
 from hypothesis import strategies as st
 
 WORD = st.text("abcdefgh0123", min_size=1, max_size=6)

@@ -10,7 +10,7 @@ from typing import Any
 
 import libvirt
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml, to_xml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 from lxml import etree
 
 from tests.unit.plugins.module_utils.domain_xml.corpus import schema_gaps

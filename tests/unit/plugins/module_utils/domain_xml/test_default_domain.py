@@ -10,21 +10,21 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.default_domain import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import DefineVm
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.default_domain import (
     Platform,
     default_domain,
     select_platform,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.domain_properties import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.domain_properties import (
     DomainProperties,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.machine_type import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.machine_type import (
     Machine,
     family_of,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.vcpus_memory import memory_max_of
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes import DefineVm
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.vcpus_memory import memory_max_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import schema
 from tests.unit.plugins.module_utils.vm.fake_context import make_plan

@@ -8,14 +8,14 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml, to_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.metadata import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import (
     NAMESPACE,
     VmMetadata,
     edit_metadata,
     metadata_xml,
     read_metadata,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 FOREIGN = (
     '<osinfo:libosinfo xmlns:osinfo="http://libosinfo.org/xmlns/libvirt/domain/1.0">'

@@ -8,8 +8,8 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._guest import arp
-from ansible_collections.kvmops.datacenter.plugins.module_utils._guest.addresses import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest import arp
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest.addresses import (
     SOURCES,
     WAIT_CONDITIONS,
     guest_addresses,

@@ -14,7 +14,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.local_addr
     local_addresses,
     parse_addresses,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._guest.host_networks import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest.host_networks import (
     read_networks,
     usable_addresses,
 )

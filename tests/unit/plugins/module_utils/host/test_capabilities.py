@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host.capabilities import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.capabilities import (
     capabilities_facts,
     version_text,
 )

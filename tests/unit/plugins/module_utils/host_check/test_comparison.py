@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_check.comparison import cluster_problems
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.check.comparison import cluster_problems
 
 
 @pytest.mark.parametrize(

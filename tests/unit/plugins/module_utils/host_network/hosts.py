@@ -9,22 +9,22 @@ from typing import Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.arguments import argument_errors
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network import netplan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network.interfaces import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host import netplan
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host.interfaces import (
     IFUPDOWN,
     NETWORK_MANAGER,
     NETWORKD,
     Interface,
     IpConfig,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network.layout import Layout
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network.spec import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host.layout import Layout
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host.spec import (
     HostNetworkSpec,
     host_network_options,
     reject,
     value_errors,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network.validation import conflicts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host.validation import conflicts
 
 DEFAULT_ROUTE = {"to": "0.0.0.0/0", "via": "192.0.2.1"}
 MANAGEMENT = IpConfig(["192.0.2.11/24", "2001:db8::11/64"], [DEFAULT_ROUTE], ["192.0.2.53"])

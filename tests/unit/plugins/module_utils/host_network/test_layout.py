@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.filter.network_address import network_address
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network import nmstate
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network.facts import libvirt_networks
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network.interfaces import IpConfig
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_network.verification import mismatches
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host import nmstate
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host.facts import libvirt_networks
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host.interfaces import IpConfig
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host.verification import mismatches
 
 from tests.unit.plugins.module_utils.host_network.hosts import MANAGEMENT, UNDERLAY, layout, network, tunnel, uplink
 

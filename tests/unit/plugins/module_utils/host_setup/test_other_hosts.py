@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_setup import daemons, disk_locks, kernel
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.setup import daemons, disk_locks, kernel
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.distributions import FAMILIES
 
 RUNNING = "LoadState=loaded\nUnitFileState=enabled\nActiveState=active"

@@ -5,8 +5,8 @@
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_setup import selinux
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image_names import Mount
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.setup import selinux
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.image_names import Mount
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system import commands
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.distributions import FAMILIES
 

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_trust import ssh
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.trust import ssh
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system import names
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject

@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Change, Outcome
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_trust import certificates, openssl, phases
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.trust import certificates, openssl, phases
 
 NAMES = ["h1", "h1.example.org", "10.0.1.11", "2001:db8::11"]
 

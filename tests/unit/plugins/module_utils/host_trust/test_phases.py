@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_trust import phases
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.trust import phases
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject
 

@@ -13,12 +13,12 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image import checksum_list
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.checksum_list import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image import checksum_list
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.checksum_list import (
     find_checksum,
     resolve_checksum,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_ref import ChecksumList, ImageRef
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import ChecksumList, ImageRef
 
 SHA256, OTHER_SHA256, SHA512 = "a" * 64, "b" * 64, "c" * 128
 CHECKSUM_LIST = ChecksumList("https://me:secret@example.org/SHA256SUMS?token=secret")

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.formats import image_format
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image import file_format
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_ref import ImageRef
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.formats import image_format
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image import file_format
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import ImageRef
 
 from tests.unit.plugins.module_utils.image.images import CLUSTER, qcow2_file
 

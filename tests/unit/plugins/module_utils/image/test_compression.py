@@ -20,9 +20,13 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
     ValidationError,
     WaitTimeoutError,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image import compression
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.compression import content_format, peek, unpack
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.scratch_space import ScratchSpace
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image import compression
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.compression import (
+    content_format,
+    peek,
+    unpack,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.scratch_space import ScratchSpace
 
 from tests.unit.plugins.module_utils.image.images import LABEL, qcow2, raw
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.formats import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.formats import (
     check_end,
     disk_format,
     image_format,

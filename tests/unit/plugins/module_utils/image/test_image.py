@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image import (
     capacity_of,
     digests_of,
     file_format,

@@ -13,8 +13,8 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.formats import image_format
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_ref import Checksum, ImageRef
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.formats import image_format
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import Checksum, ImageRef
 
 DIGEST = "0123456789abcdef" * 4
 DISK = bytes(510) + b"\x55\xaa"

@@ -14,8 +14,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError, WaitTimeoutError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.ova import extract_disk
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.scratch_space import ScratchSpace
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.ova import extract_disk
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.scratch_space import ScratchSpace
 
 from tests.unit.plugins.module_utils.image.images import LABEL, qcow2, vmdk
 

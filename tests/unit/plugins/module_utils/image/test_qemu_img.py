@@ -14,9 +14,13 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
     ValidationError,
     WaitTimeoutError,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image import qemu_img
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.qemu_img import ImageFile, convert, inspect
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.scratch_space import ScratchSpace
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image import qemu_img
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.qemu_img import (
+    ImageFile,
+    convert,
+    inspect,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.scratch_space import ScratchSpace
 
 from tests.unit.plugins.module_utils.image.images import LABEL, SECTOR, qcow2, raw, vdi, vhd, vmdk
 

@@ -10,8 +10,8 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image import scratch_space
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.scratch_space import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image import scratch_space
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.scratch_space import (
     ScratchSpace,
     scratch_directory,
 )

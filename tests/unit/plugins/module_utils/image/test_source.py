@@ -21,15 +21,23 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
     ValidationError,
     WaitTimeoutError,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image import image_info, qemu_img, scratch_space
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.fetch import download
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_info import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image import (
+    image_info,
+    qemu_img,
+    scratch_space,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.fetch import download
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_info import (
     ImageInfo,
     inspect_image,
     prepared_image,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_ref import Checksum, ChecksumList, ImageRef
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.scratch_space import ScratchSpace
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import (
+    Checksum,
+    ChecksumList,
+    ImageRef,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.scratch_space import ScratchSpace
 
 from tests.unit.plugins.module_utils.image.images import qcow2, vmdk
 from tests.unit.plugins.module_utils.image.test_ova import FILES, create_ova, manifest

@@ -15,16 +15,16 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor
     Hypervisor,
     connect,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.domains import (
     all_domain_xml,
     running_domain_xml,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.state import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.state import (
     AttachedVms,
     NetworkState,
     network_guests,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 NIC = "<interface type='network'><source network='lan'/></interface>"
 OTHER_NIC = NIC.replace("lan", "default")

@@ -10,13 +10,13 @@ from collections.abc import Mapping
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.contents import has_files, has_text
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.iso9660 import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.contents import has_files, has_text
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.iso9660 import (
     DESCRIPTORS_OFFSET,
     SECTOR,
     ReadFunction,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.iso_image import iso_image
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.iso_image import iso_image
 
 from tests.unit.plugins.module_utils.media.programs import local_host
 

@@ -14,9 +14,9 @@ from pathlib import Path
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media import extract
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.extract import extracted, initrd_with
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.iso_image import iso_image
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media import extract
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.extract import extracted, initrd_with
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.iso_image import iso_image
 
 from tests.unit.plugins.module_utils.media.programs import local_host, write_iso
 

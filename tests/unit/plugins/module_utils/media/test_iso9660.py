@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.iso9660 import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.iso9660 import (
     DESCRIPTORS_OFFSET,
     IsoImage,
     read_iso,

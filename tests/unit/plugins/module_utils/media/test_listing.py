@@ -15,10 +15,10 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, NotFoundError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media import listing
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.listing import MediaQuery, read_media
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.readers import Medium
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.media import OsMedium
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media import listing
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.listing import MediaQuery, read_media
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.readers import Medium
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.media import OsMedium
 
 from tests.unit.default_host import URI, default_host
 from tests.unit.plugins.module_utils.fake_libvirt import failure

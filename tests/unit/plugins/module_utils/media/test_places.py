@@ -21,9 +21,9 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
     ValidationError,
     WaitTimeoutError,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media import http_range
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.http_range import call_with_timeout
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.readers import at_url, in_file
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media import http_range
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.http_range import call_with_timeout
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.readers import at_url, in_file
 
 from tests.unit.plugins.module_utils.media.discs import SIZE, create_iso
 

@@ -11,11 +11,14 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media import unattended
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.iso9660 import IsoImage
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.readers import Medium
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media.unattended import ScriptRequest, script_of
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.install_config import InstallConfig
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media import unattended
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.iso9660 import IsoImage
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.readers import Medium
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.unattended import (
+    ScriptRequest,
+    script_of,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.install_config import InstallConfig
 
 HOST = Hypervisor(None, "fake:///")
 CONFIG = InstallConfig("/dev/vda", admin_password="geheim")

@@ -11,7 +11,7 @@ from typing import Any
 
 import libvirt
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._migration import changes
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration import changes
 
 END = "End of file while reading data: : Input/output error"
 

@@ -11,9 +11,9 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._migration import recovery
-from ansible_collections.kvmops.datacenter.plugins.module_utils._migration.spec import MigrationSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._migration.state import VmOnHost
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration import recovery
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration.spec import MigrationSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration.state import VmOnHost
 
 URI = "qemu+ssh://root@h2/system"
 RECORD = {

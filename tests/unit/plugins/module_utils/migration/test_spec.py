@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._migration.policies import ABORT, POLICIES, POST_COPY
-from ansible_collections.kvmops.datacenter.plugins.module_utils._migration.spec import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration.policies import ABORT, POLICIES, POST_COPY
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration.spec import (
     check_options,
     destination_uri,
     migration_options,

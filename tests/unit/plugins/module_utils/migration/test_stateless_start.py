@@ -9,7 +9,7 @@ from unittest.mock import Mock
 
 import libvirt
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._migration.complete import try_start
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration.complete import try_start
 
 
 def unsupported(message: str) -> Exception:

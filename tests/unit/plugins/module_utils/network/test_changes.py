@@ -13,16 +13,16 @@ from typing import Any
 import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network import changes
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.changes import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual import changes
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.changes import (
     ADD,
     CHANGE,
     REMOVE,
     UpdateEntry,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.entries import Entry
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.spec import NetworkSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.entries import Entry
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.spec import NetworkSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject
 

@@ -12,20 +12,23 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml, to_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network import host_checks, resource
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.definition import MODES, Definition
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.host_interfaces import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual import host_checks, resource
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.definition import MODES, Definition
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.host_interfaces import (
     HostInterfaces,
     parse_routes,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.plan import new_config, plan_network
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.spec import NetworkSpec, network_options
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.state import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.plan import new_config, plan_network
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.spec import (
+    NetworkSpec,
+    network_options,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.state import (
     AttachedVms,
     NetworkState,
     network_facts,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 from lxml import etree
 
 SCHEMA = "/usr/share/libvirt/schemas/network.rng"

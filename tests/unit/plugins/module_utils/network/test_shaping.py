@@ -11,7 +11,7 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._network.shaping import require_shaping
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.shaping import require_shaping
 
 IN, OUT = {"inbound": {"average": 1}}, {"outbound": {"average": 1}}
 LOCAL = "qemu:///system"

@@ -13,7 +13,7 @@ import pytest
 
 from tests.unit.plugins.module_utils.osinfo.library import Host
 
-_DATABASE = "ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.database"
+_DATABASE = "ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.database"
 
 
 @pytest.fixture(autouse=True)

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.install_config import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.install_config import (
     InstallConfig,
     validate_config,
 )

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.libs import MissingLibrary
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.requirements import os_requirements
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.requirements import os_requirements
 
 from tests.unit.plugins.module_utils.osinfo.library import Host
 

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.media import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.media import (
     OsMedium,
     describe_medium,
     identify_medium,

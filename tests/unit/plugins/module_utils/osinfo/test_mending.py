@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.script_fixes import fixed_script
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.script_fixes import fixed_script
 
 LATE = "d-i preseed/late_command string"
 TWO_SOURCES = "cdrom\nurl --url=u\nend"

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.images import OsImage, os_images
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.images import OsImage, os_images
 
 from tests.unit.plugins.module_utils.osinfo.library import FakeObject, Host, items
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import NotFoundError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.requirements import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.requirements import (
     os_requirements,
     requirements_of,
 )

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.install_config import InstallConfig
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.scripts import script_for
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.install_config import InstallConfig
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.scripts import script_for
 
 from tests.unit.plugins.module_utils.osinfo.library import GIB, Host, Medium, Script
 

@@ -13,16 +13,16 @@ from ansible_collections.kvmops.datacenter.plugins.filter.option_errors import o
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import remove_all
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.filters import combination
-from ansible_collections.kvmops.datacenter.plugins.module_utils._security_group import host
-from ansible_collections.kvmops.datacenter.plugins.module_utils._security_group.definition import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.security_group import host
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.security_group.definition import (
     base_filter,
     group_filter,
     rules_in,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._security_group.plan import plan_rules
-from ansible_collections.kvmops.datacenter.plugins.module_utils._security_group.spec import PROTOCOLS, GroupSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.security_group.plan import plan_rules
+from ansible_collections.kvmops.datacenter.plugins.module_utils._network.security_group.spec import PROTOCOLS, GroupSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import remove_all
 from lxml import etree
 
 SSH = {"protocol": "tcp", "ports": [22], "remote": ["10.0.0.0/8"]}

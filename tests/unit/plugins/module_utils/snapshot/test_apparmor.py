@@ -8,7 +8,7 @@ from __future__ import annotations
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot import apparmor
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.snapshot import apparmor
 from lxml import etree
 
 LABEL = "<seclabel type='dynamic' model='apparmor' relabel='yes'><imagelabel>libvirt-1</imagelabel></seclabel>"

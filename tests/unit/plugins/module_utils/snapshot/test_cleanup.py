@@ -9,7 +9,7 @@ The images in the tables are named after their order: a is the original one.
 from __future__ import annotations
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot.cleanup import Step, cleanup_steps
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.snapshot.cleanup import Step, cleanup_steps
 
 # Backing images, needed images, and the steps.
 CASES: dict[str, tuple[dict[str, str], str, list[Step]]] = {

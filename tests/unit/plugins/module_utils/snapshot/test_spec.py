@@ -10,13 +10,13 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._snapshot.spec import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.snapshots import Snapshot
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.snapshot.spec import (
     Retention,
     snapshot_options,
     snapshot_specs,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.snapshots import Snapshot
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 NOW = datetime(2026, 12, 24, 3, tzinfo=timezone.utc)
 OPTIONS = {name: option.get("default") for name, option in snapshot_options().items()}

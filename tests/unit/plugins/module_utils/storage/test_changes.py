@@ -24,18 +24,18 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage import gate
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.changes import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage import gate
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import (
     DeleteVolume,
     ResizeVolume,
     UploadVolume,
     WriteVolume,
     volume_xml,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.cloning import CloneVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate import ImageInUse
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.state import Backing
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.cloning import CloneVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.gate import ImageInUse
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import Backing
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeImageUse, FakeLibvirtObject, FakeStream, failure
 

@@ -17,7 +17,7 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import MIB, TIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.download import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.download import (
     Destination,
     DownloadVolume,
     staged_files,

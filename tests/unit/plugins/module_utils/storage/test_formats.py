@@ -16,10 +16,9 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.changes import ResizeVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.cloning import CloneVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.formats import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import ResizeVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.cloning import CloneVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.formats import (
     confirmed_format,
     known_format,
     opened_as,
@@ -27,7 +26,12 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.formats
     record_format,
     record_formats,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.state import Backing, VolumeState, parse_volume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import (
+    Backing,
+    VolumeState,
+    parse_volume,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject
 from tools.link import ROOT

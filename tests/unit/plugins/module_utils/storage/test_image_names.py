@@ -11,8 +11,11 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image_links import Link, links_of
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image_names import parse_mounts, shared_name
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.image_links import Link, links_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.image_names import (
+    parse_mounts,
+    shared_name,
+)
 
 MOUNTS = parse_mounts(
     """\

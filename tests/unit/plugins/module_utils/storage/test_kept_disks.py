@@ -12,13 +12,13 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.kept_disks import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.kept_disks import (
     forget_kept_disk,
     former_vm,
     kept_disks,
     record_kept_disks,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject
 

@@ -14,9 +14,12 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.discovery import DISCOVERY_OPTIONS, find_sources
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.plan import plan_pool
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.spec import PoolSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.discovery import (
+    DISCOVERY_OPTIONS,
+    find_sources,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.plan import plan_pool
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.spec import PoolSpec
 from lxml import etree
 
 

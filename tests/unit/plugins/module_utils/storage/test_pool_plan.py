@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.plan import plan_pool
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.spec import PoolSpec, pool_options
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.state import PoolState, pool_facts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.plan import plan_pool
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.spec import PoolSpec, pool_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.state import PoolState, pool_facts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 IMAGES = """
 <pool type='dir'><name>images</name><uuid>35bb2ad9-388a-cdfe-461a-b8907f6e53fe</uuid><source/>

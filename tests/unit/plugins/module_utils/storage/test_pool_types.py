@@ -12,17 +12,17 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.pool_types import POOL_TYPES
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.changes import DefinePool, EditPool
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.plan import plan_pool
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.spec import PoolSpec, pool_options
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.state import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.changes import DefinePool, EditPool
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.plan import plan_pool
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.spec import PoolSpec, pool_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.state import (
     PoolState,
     pool_facts,
     read_pool,
     usage_warnings,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 from hypothesis import given
 from hypothesis import strategies as st
 from lxml import etree

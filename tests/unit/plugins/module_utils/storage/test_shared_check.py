@@ -16,8 +16,8 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool import shared_check
-from ansible_collections.kvmops.datacenter.plugins.module_utils._pool.shared_check import check_pools
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool import shared_check
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.shared_check import check_pools
 
 from tests.unit.default_host import default_host
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject, failure

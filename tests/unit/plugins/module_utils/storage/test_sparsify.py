@@ -19,15 +19,15 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.measuring import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.measuring import (
     Measure,
     blocks_of,
     filled_bytes,
     measure,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume import sparsify
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.sparsify import SparsifyVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume import sparsify
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.sparsify import SparsifyVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeImageUse
 

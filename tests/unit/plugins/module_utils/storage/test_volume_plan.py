@@ -12,15 +12,15 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_ref import ImageRef
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.pool_types import POOL_TYPES
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.changes import DeleteVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.measuring import Measure
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.state import Backing, VolumeState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.facts import volume_facts
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.plan import plan_volume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.plan_context import VolumeContext
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.spec import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import ImageRef
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import DeleteVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.measuring import Measure
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import Backing, VolumeState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.facts import volume_facts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.plan import plan_volume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.plan_context import VolumeContext
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.spec import (
     VolumeRef,
     VolumeSpec,
     local_image,

@@ -10,25 +10,25 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ConflictError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage import state, users
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.changes import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage import state, users
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import (
     CreateVolume,
     DeleteVolume,
     WriteVolume,
     volume_xml,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.cloning import CloneVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.state import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.cloning import CloneVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import (
     Backing,
     find_volume,
     parse_volume,
     read_volume,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.incomplete import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.incomplete import (
     WithIncompleteMarker,
     is_incomplete,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 from lxml import etree
 
 SCHEMA = "/usr/share/libvirt/schemas/storagevol.rng"

@@ -11,7 +11,7 @@ import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._volume.wiping import WIPES, overwrite
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.wiping import WIPES, overwrite
 
 EXTENTS: list[tuple[int, list[tuple[int, int]]]] = [
     (0, []),

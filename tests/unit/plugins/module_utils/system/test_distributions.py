@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_check.checks import CHECKS
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host_check.context import Context, package_groups
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.check.checks import CHECKS
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.check.context import Context, package_groups
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.pool_types import POOL_TYPES
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.distributions import (
     FAMILIES,

@@ -24,30 +24,30 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._media import listing, readers
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.media import OsMedium
-from ansible_collections.kvmops.datacenter.plugins.module_utils._osinfo.requirements import OsRequirements
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media import listing, readers
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.media import OsMedium
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.requirements import OsRequirements
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import (
     Template,
     find_template,
     image_name,
     read_descriptor,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.medium import medium_problem
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish import installer
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.changes import ImportTemplate
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.installer import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.medium import medium_problem
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish import installer
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.changes import ImportTemplate
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.installer import (
     create_empty_image,
     inspect_iso,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.iso_source import IsoSource, IsoSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.plan import plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.resource import with_detected_values
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.spec import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.iso_source import IsoSource, IsoSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.plan import plan
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.resource import with_detected_values
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.spec import (
     TemplateSpec,
     template_options,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.state import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.state import (
     TemplateState,
     template_facts,
 )

@@ -21,12 +21,12 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
     WaitTimeoutError,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_ref import ImageRef
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library import Template
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish import peers, resource
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.changes import ImportTemplate
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.from_peer import FromPeer, peer_uris
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.spec import TemplateSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import ImageRef
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import Template
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish import peers, resource
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.changes import ImportTemplate
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.from_peer import FromPeer, peer_uris
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.spec import TemplateSpec
 
 CONTENT = b"image"
 DIGEST = hashlib.sha256(CONTENT).hexdigest()

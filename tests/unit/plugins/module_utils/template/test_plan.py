@@ -11,13 +11,16 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_info import ImageInfo
-from ansible_collections.kvmops.datacenter.plugins.module_utils._image.image_ref import Checksum, ImageRef
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library import SCHEMA_VERSION, Template
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.changes import ImportTemplate
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.plan import plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.spec import TemplateSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.state import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_info import ImageInfo
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import Checksum, ImageRef
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import (
+    SCHEMA_VERSION,
+    Template,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.changes import ImportTemplate
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.plan import plan
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.spec import TemplateSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.state import (
     TemplateState,
     VolumeStamp,
     template_facts,

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template_publish.spec import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.spec import (
     TemplateSpec,
     template_options,
 )

@@ -15,11 +15,8 @@ import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, WaitTimeoutError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Change
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml, to_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.desired_domain import DesiredDomain
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.metadata import NAMESPACE
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm import changes
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle import changes
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import (
     AttachLive,
     Configure,
     DefineVm,
@@ -29,7 +26,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes impo
     Undefine,
     WriteSeed,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.power import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.power import (
     PowerOff,
     Resume,
     Save,
@@ -39,6 +36,9 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.power import
     StartPaused,
     Suspend,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.desired_domain import DesiredDomain
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import NAMESPACE
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject, failure, host_with_vm
 from tests.unit.plugins.module_utils.vm.fake_context import domain, metadata

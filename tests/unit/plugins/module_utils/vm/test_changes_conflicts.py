@@ -16,12 +16,12 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.domain_status import has_stopped
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import (
     DeleteIncompleteVm,
     Undefine,
     live_aliases,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.power import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.power import (
     PowerTransition,
     Shutdown,
     Start,

@@ -12,12 +12,12 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.changes import CreateVolume, ResizeVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.cloning import CloneVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.state import Backing, VolumeState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes import Configure, DefineVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import CreateVolume, ResizeVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.cloning import CloneVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import Backing, VolumeState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import Configure, DefineVm
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 from lxml import etree
 
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import is_same_xml

@@ -12,14 +12,17 @@ from typing import Any
 import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.desired_domain import DesiredDomain
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.domain_properties import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import UpdateLive
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_update import (
+    LiveUpdatePlan,
+    plan_live,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.desired_domain import DesiredDomain
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.domain_properties import (
     DomainProperties,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.tuning import CpuTune, MemTune
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes import UpdateLive
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.live_update import LiveUpdatePlan, plan_live
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.tuning import CpuTune, MemTune
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 from lxml import etree
 
 from tests.unit.plugins.module_utils.domain_xml.corpus.driver import connection

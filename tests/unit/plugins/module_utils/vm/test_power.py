@@ -9,8 +9,7 @@ import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.power import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.power import (
     PowerTransition,
     Resume,
     Start,
@@ -18,6 +17,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.power import
     StartPaused,
     plan_power,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.domain_xml.corpus.driver import connection
 from tests.unit.plugins.module_utils.vm.fake_context import make_plan, state, summaries

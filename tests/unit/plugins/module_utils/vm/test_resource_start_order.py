@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Change, Outcome, Plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.resource import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import (
     delay_after,
     fleet_specs,
     order,

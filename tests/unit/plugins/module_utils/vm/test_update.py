@@ -12,11 +12,11 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml, to_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.changes import ResizeVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.state import VolumeState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes import AttachLive
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import ResizeVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import VolumeState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import AttachLive
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 from tests.unit.plugins.module_utils.vm.fake_context import (
     FakePlanContext,

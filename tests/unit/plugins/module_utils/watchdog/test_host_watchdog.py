@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._watchdog import devices, sbd, spec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.watchdog import devices, sbd, spec
 
 TCO = devices.Watchdog("iTCO_wdt", "iTCO_wdt", "/dev/watchdog0")
 ILO = devices.Watchdog("HPE iLO", "hpwdt", "/dev/watchdog1")

@@ -9,12 +9,12 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster import fencing, resources, sbd
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.corosync import parse_config
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.layout import Layout
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.spec import cluster_options
-from ansible_collections.kvmops.datacenter.plugins.module_utils._cluster.timeouts import compute_timeouts
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster import fencing, resources, sbd
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.corosync import parse_config
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.layout import Layout
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.spec import cluster_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.timeouts import compute_timeouts
 from lxml import etree
 
 DISKS = ["/dev/disk/by-id/a"]

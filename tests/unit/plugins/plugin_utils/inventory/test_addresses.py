@@ -13,7 +13,7 @@ from typing import Any
 
 import libvirt
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._guest.host_networks import read_networks
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest.host_networks import read_networks
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.addresses import find_addresses
 from lxml import etree
 

@@ -11,13 +11,13 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.default_domain import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.default_domain import (
     Platform,
     default_domain,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.devices.char import Source
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.devices.registry import BY_OPTION
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.domain_properties import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.char import Source
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.registry import BY_OPTION
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.domain_properties import (
     DomainProperties,
 )
 

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.boot import boot_first
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.boot import boot_first
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 DISK = "<disk type='file' device='disk'><source file='/p/a'/><target dev='vda' bus='virtio'/>{}</disk>"
 

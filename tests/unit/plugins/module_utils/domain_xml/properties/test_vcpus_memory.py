@@ -9,15 +9,15 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.xml import parse_xml, to_xml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.domain_properties import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.domain_properties import (
     DomainProperties,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._domain_xml.properties.vcpus_memory import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.vcpus_memory import (
     memory_max_of,
     memory_of,
     same_memory,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 DIMM = "<memory model='dimm'><target><size unit='MiB'>256</size></target></memory>"
 VIRTIO = (

@@ -1,0 +1,72 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What SELinux of the RHEL family must allow for VMs and disk locks on network file systems."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from ..._core.dataclass import dataclass
+from ..._core.plan import Change
+from ..._storage.usage.image_names import mount_of, read_mounts
+from ..._system.commands import RunCommands, activated
+from ..._system.distributions import Family
+from ..._system.files import changed_file, read_text
+from .pools import storage_of
+
+BOOLEANS = "/sys/fs/selinux/booleans"
+STATE = "/var/lib/kvmops-datacenter/selinux"
+# virtlockd runs as virtlogd_t. No boolean lets it create and lock files there.
+_LOCK_POLICY = """(allow virtlogd_t {0} (filesystem (getattr)))
+(allow virtlogd_t {0} (dir (add_name getattr open read remove_name search write)))
+(allow virtlogd_t {0} (file (create getattr lock open read unlink write)))
+"""
+
+
+@dataclass(frozen=True)
+class _FileSystem:
+    """The SELinux type of all files of a file system, and the boolean with which QEMU may use them."""
+
+    file_type: str
+    boolean: str
+
+
+_NFS, _FUSE = _FileSystem("nfs_t", "virt_use_nfs"), _FileSystem("fusefs_t", "virt_use_fusefs")
+# By the type of a mount without its subtype, or by the format of a pool.
+_FILE_SYSTEMS = {
+    "nfs": _NFS,
+    "nfs4": _NFS,
+    "fuse": _FUSE,
+    "glusterfs": _FUSE,
+    "cifs": _FileSystem("cifs_t", "virt_use_samba"),
+}
+
+
+def plan_selinux(family: Family, pools: Sequence[Mapping[str, Any]], lock_directory: str | None) -> Iterator[Change]:
+    """Yield the changes of booleans, and the policy module for disk locks. Nothing is ever taken back."""
+    if family.package_manager != "dnf" or not os.path.isdir(BOOLEANS):
+        return
+    for boolean in sorted({found.boolean for found in map(_of_pool, pools) if found}):
+        # The kernel does not tell whether a value survives a reboot, so a file records that.
+        record = changed_file(f"{STATE}/{boolean}", "on\n")
+        command = RunCommands(f"turn on the SELinux boolean {boolean}", [["setsebool", "-P", boolean, "on"]])
+        yield from activated(boolean, record, command, always=not read_text(f"{BOOLEANS}/{boolean}").startswith("1"))
+    found = _of_directory(lock_directory)
+    if found:
+        module = f"kvmops_locks_{found.file_type}"
+        path = f"{STATE}/{module}.cil"
+        command = RunCommands(f"install the SELinux module {module}", [["semodule", "--install", path]])
+        yield from activated(module, changed_file(path, _LOCK_POLICY.format(found.file_type)), command)
+
+
+def _of_pool(pool: Mapping[str, Any]) -> _FileSystem | None:
+    storage = storage_of(pool)
+    return _of_directory(pool.get("target")) if storage == "dir" else _FILE_SYSTEMS.get(storage)
+
+
+def _of_directory(path: object) -> _FileSystem | None:
+    mount = mount_of(os.path.realpath(str(path)), read_mounts()) if path else None
+    return _FILE_SYSTEMS.get(mount.type.partition(".")[0]) if mount else None

@@ -1,0 +1,283 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Current state of storage pools and volumes, as plain data."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from functools import partial
+from typing import Any, Callable, TypeVar
+
+from ..._core.dataclass import dataclass
+from ..._core.errors import KvmError, ValidationError
+from ..._core.hypervisor import NO_STORAGE_POOL, NO_STORAGE_VOL, OPERATION_INVALID, Hypervisor, lookup_or_none
+from ..._core.libs import etree, libvirt
+from ..._core.wait import wait_for
+from ..._libvirt.pool_types import POOL_TYPES
+from ..._xml.xml import parse_xml
+from .trash import TRASH, directory_of, free_without_trash
+
+# Errors of a refresh while libvirt builds a volume in the pool; 1 is VIR_ERR_INTERNAL_ERROR.
+_BUSY = (1, OPERATION_INVALID)
+_REFRESH_SECONDS = 60
+_UNLIMITED = 2**63 - 1
+# For LUNs and partitions, libvirt reports a label or partition type instead of the format. The image is raw.
+_DEVICE_LABELS = frozenset(
+    {
+        *("unknown", "dos", "dvh", "gpt", "mac", "bsd", "pc98", "sun", "lvm2"),
+        *("none", "linux", "fat16", "fat32", "linux-swap", "linux-lvm", "linux-raid", "extended"),
+    }
+)
+# Images with these formats can only be raw.
+_RAW_FORMATS = ("raw", "iso")
+
+Result = TypeVar("Result")
+
+
+@dataclass(frozen=True)
+class Backing:
+    """Backing image of a volume."""
+
+    path: str
+    format: str
+
+
+def chain(path: str, backing: Mapping[str, str]) -> Iterator[str]:
+    """Yield a path and all images of its backing chain. `backing` maps an image to its backing image."""
+    seen = set()
+    while path and path not in seen:
+        seen.add(path)
+        yield path
+        path = backing.get(path, "")
+
+
+@dataclass(frozen=True)
+class VolumeState:
+    """Current state of a volume. Sizes are in bytes."""
+
+    pool: str
+    name: str
+    path: str
+    format: str
+    capacity: int
+    allocation: int
+    backing: Backing | None = None
+    mode: str | None = None
+    encrypted: bool = False
+    # UUID or usage of the libvirt secret. libvirt does not report it after a refresh.
+    secret: str | None = None
+    # Size of the file or device, regardless of an image header.
+    physical: int = 0
+    # The format was detected from the first bytes of the image, which a guest may have written. See `formats`.
+    guessed: bool = False
+
+
+def refresh(pool: Any) -> None:
+    """Refresh an active pool (virStoragePoolRefresh). Wait while libvirt builds volumes in it."""
+    problem = f"Pool '{pool.name()}' did not finish building its volumes"
+    wait_for(partial(try_refresh, pool), _REFRESH_SECONDS, problem)
+
+
+def try_refresh(pool: Any) -> bool:
+    """Refresh a pool, or return False if libvirt is building volumes in it.
+
+    libvirt stops a pool if a file disappears during the refresh, for example because another host deletes it. The pool
+    is then started again, which includes a refresh.
+    """
+    try:
+        pool.refresh()
+    except libvirt.libvirtError as error:
+        code = error.get_error_code()
+        if pool.isActive() and code in _BUSY:
+            return False
+        if pool.isActive() or code in (OPERATION_INVALID, NO_STORAGE_POOL):
+            raise
+        pool.create()
+    return True
+
+
+def find_volume(host: Hypervisor, pool: str, name: str) -> Any | None:
+    """Return the virStorageVol of that name in an active pool, or None.
+
+    libvirt does not detect volumes that other hosts add to a shared pool. If the volume is missing, the pool is
+    refreshed once per run.
+    """
+    if is_assumed(host, pool):
+        return None
+    active = host.require_active_pool(pool)
+    volume = host.volume(active, name)
+    if volume is None and pool not in host.refreshed:
+        refresh(active)
+        host.refreshed.add(pool)
+        volume = host.volume(active, name)
+    return volume
+
+
+def read_volume(host: Hypervisor, pool: str, name: str) -> VolumeState | None:
+    """Return a volume of an active pool, or None. Raise KvmError if the pool does not exist or is not active."""
+    volume = find_volume(host, pool, name)
+    state = None if volume is None else volume_state(pool, volume)
+    if volume is not None and state is None:
+        # libvirt still lists a volume that another host has deleted, and rejects a new volume with that name.
+        refresh(host.require_active_pool(pool))
+        volume = find_volume(host, pool, name)
+        state = None if volume is None else volume_state(pool, volume)
+    return state
+
+
+def volume_state(pool: str, volume: Any) -> VolumeState | None:
+    """Return the state of a virStorageVol, or None if another host has deleted its file."""
+    # virStorageVolGetInfo updates the XML, which otherwise dates from the last refresh.
+    if lookup_or_none(lambda _name: volume.info(), volume.name(), NO_STORAGE_VOL) is None:
+        return None
+    return parse_volume(pool, parse_xml(volume.XMLDesc()))
+
+
+def parse_volume(pool: str, tree: Any) -> VolumeState:
+    """Return the state of a volume from its XML. Source: https://libvirt.org/formatstorage.html."""
+    format_node = tree.find("target/format")
+    image_format = (
+        "raw" if format_node is None or format_node.get("type") in _DEVICE_LABELS else format_node.get("type")
+    )
+    secret = tree.find("target/encryption/secret")
+    return VolumeState(
+        pool=pool,
+        name=tree.findtext("name"),
+        path=tree.findtext("target/path") or "",
+        format=image_format,
+        capacity=int(tree.findtext("capacity") or 0),
+        allocation=int(tree.findtext("allocation") or 0),
+        backing=_backing(tree.find("backingStore")),
+        mode=tree.findtext("target/permissions/mode"),
+        encrypted=tree.find("target/encryption") is not None,
+        secret=None if secret is None else secret.get("uuid") or secret.get("usage"),
+        physical=int(tree.findtext("physical") or 0),
+        guessed=image_format not in _RAW_FORMATS,
+    )
+
+
+def _backing(node: Any) -> Backing | None:
+    path = None if node is None else node.findtext("path")
+    if not path:
+        return None
+    format_node = node.find("format")
+    return Backing(path, "raw" if format_node is None else format_node.get("type"))
+
+
+def is_assumed(host: Hypervisor, pool: str) -> bool:
+    """Return whether an earlier task would create or start the pool in check mode, so that it cannot be queried."""
+    if pool in host.assumed.pools:
+        found = host.pool(pool)
+        return found is None or not found.isActive()
+    if host.assumed.assume_missing:
+        try:
+            host.require_active_pool(pool)
+        except ValidationError as missing:
+            host.assume(missing)
+            return True
+    return False
+
+
+def pool_free(host: Hypervisor, pool: str) -> int:
+    """Return the free bytes of an active pool (virStoragePoolGetInfo). The trash counts as free.
+
+    Return a very large number for a pool that only check mode assumes, and if the size of the pool is unknown: Ceph
+    only reports it while a manager daemon runs.
+    """
+    if is_assumed(host, pool):
+        return _UNLIMITED
+    return free_space(host, host.require_active_pool(pool))
+
+
+def free_space(host: Hypervisor, pool: Any) -> int:
+    """Return `pool_free` for a virStoragePool."""
+    _state, capacity, _allocation, available = pool.info()
+    directory = directory_of(host, pool)
+    return (free_without_trash(host, directory) if directory else None) or (int(available) if capacity else _UNLIMITED)
+
+
+def pool_path(host: Hypervisor, pool: str) -> str:
+    """Return the target path of an active or assumed pool, or "" if it has none."""
+    target = host.assumed.pools.get(pool, {}).get("target")
+    return target or pool_tree(host, pool).findtext("target/path") or ""
+
+
+def pool_tree(host: Hypervisor, pool: str) -> Any:
+    """Return the XML of an active or assumed pool.
+
+    If only the name of the pool is known, paths in the plan are "/pool/volume".
+    """
+    if is_assumed(host, pool):
+        found, options = host.pool(pool), host.assumed.pools.get(pool, {"target": f"/{pool}"})
+        return _assumed_tree(pool, options) if found is None else parse_xml(found.XMLDesc())
+    return parse_xml(host.require_active_pool(pool).XMLDesc())
+
+
+def _assumed_tree(name: str, options: Mapping[str, Any]) -> Any:
+    """Return the XML of an assumed pool, from the options of the task that creates it."""
+    pool_type = POOL_TYPES[options.get("type") or "dir"]
+    source = (options.get("source") or {}).get("name") or name
+    tree = etree.Element("pool", type=pool_type.name)
+    target = etree.SubElement(tree, "target")
+    etree.SubElement(target, "path").text = options.get("target") or pool_type.device_directory.format(name=source)
+    return tree
+
+
+def assumed_volume(host: Hypervisor, pool: str, name: str, missing: KvmError) -> VolumeState:
+    """Return a volume that an earlier task may create in check mode. Otherwise, raise `missing`."""
+    # The warning about a missing pool covers its volumes.
+    if pool in host.assumed.pools or not is_assumed(host, pool):
+        host.assume(missing)
+    return VolumeState(pool, name, f"{pool_path(host, pool)}/{name}", "qcow2", 0, 0)
+
+
+def active_volumes(host: Hypervisor) -> Iterator[VolumeState]:
+    """Yield the volumes of all active pools.
+
+    The users of a volume prevent its deletion, so pools are refreshed once per run to include files of other programs.
+    """
+    refresh_active_pools(host)
+    for pool in active_pools(host):
+        yield from volumes_in(pool)
+
+
+def volumes_in(pool: Any) -> Iterator[VolumeState]:
+    """Yield the volumes of a pool as of its last refresh. Yield nothing if the pool was stopped."""
+    for volume in listed_volumes(pool):
+        xml = lookup_or_none(_xml_reader(volume), volume.name(), NO_STORAGE_VOL)
+        if xml:
+            yield parse_volume(pool.name(), parse_xml(xml))
+
+
+def listed_volumes(pool: Any) -> list[Any]:
+    """Return the virStorageVol objects of a pool, without the directory of the trash."""
+    volumes: list[Any] = default_if_stopped(pool.listAllVolumes, [])
+    return [volume for volume in volumes if volume.name() != TRASH]
+
+
+def _xml_reader(volume: Any) -> Callable[[str], str]:
+    return lambda _name: str(volume.XMLDesc())
+
+
+def default_if_stopped(read: Callable[[], Result], default: Result) -> Result:
+    """Return the result of `read`, or `default` if the pool was stopped or removed meanwhile."""
+    try:
+        return read()
+    except libvirt.libvirtError as error:
+        if error.get_error_code() in (OPERATION_INVALID, NO_STORAGE_POOL):
+            return default
+        raise
+
+
+def refresh_active_pools(host: Hypervisor) -> None:
+    """Refresh all active pools that were not refreshed in this run."""
+    for pool in active_pools(host):
+        if pool.name() not in host.refreshed:
+            default_if_stopped(partial(refresh, pool), None)
+            host.refreshed.add(pool.name())
+
+
+def active_pools(host: Hypervisor) -> list[Any]:
+    """Return all active pools (virConnectListAllStoragePools)."""
+    return list(host.connection.listAllStoragePools(libvirt.VIR_CONNECT_LIST_STORAGE_POOLS_ACTIVE))

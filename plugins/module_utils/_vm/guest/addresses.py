@@ -1,0 +1,131 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""IP addresses of running guests, from DHCP leases, the guest agent, or the ARP table of the host."""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Mapping, Sequence
+from functools import lru_cache
+from typing import Any, Callable
+
+from ..._core.libs import libvirt
+from ..._core.local_addresses import local_addresses
+from ..._xml.xml import parse_xml
+from .arp import filter_reachable
+from .host_networks import HostNetworks, read_networks
+
+# IP addresses by the MAC address of the NIC, IPv4 before IPv6.
+Addresses = Mapping[str, Sequence[str]]
+
+# virDomainInterfaceAddressesSource by the names in the options.
+SOURCES = {"lease": 0, "agent": 1, "arp": 2}
+_AGENT_CHANNEL = "org.qemu.guest_agent.0"
+
+
+def guest_addresses(domain: Any) -> Addresses:
+    """Return the addresses of a running guest from the first source that has any: leases, agent, or ARP table.
+
+    The agent is only queried if its channel is connected, because an unresponsive agent delays the call by seconds.
+    """
+    read = _address_reader(domain)
+    leased = read("lease")
+    if any(len(ips) > 1 for ips in leased.values()):
+        # The old lease remains when a guest gets a new address.
+        leased = filter_reachable(domain, leased) or leased
+    return leased or read("agent") or read("arp")
+
+
+def reachable_addresses(domain: Any) -> Addresses:
+    """Return the addresses at which a running guest responds.
+
+    Leases and ARP entries can be older than the current boot, so they are verified. The guest agent always reports the
+    current addresses.
+    """
+    read = _address_reader(domain)
+    return filter_reachable(domain, read("lease")) or read("agent") or filter_reachable(domain, read("arp"))
+
+
+def _address_reader(domain: Any) -> Callable[[str], dict[str, list[str]]]:
+    """Return a function that reads the addresses of a running guest from one of SOURCES."""
+    try:
+        live = parse_xml(domain.XMLDesc(0))
+    except libvirt.libvirtError:
+        # The VM was deleted in the meantime.
+        return lambda _source: {}
+    networks = _networks(domain.connect())
+    return lambda source: addresses_from(domain, live, source, networks)
+
+
+@lru_cache(maxsize=1)
+def _networks(connection: Any) -> HostNetworks:
+    """Return the networks of the hypervisor. They are read once per run, because every VM needs them."""
+    return read_networks(connection, local_addresses())
+
+
+def _agent_connected(live: Any) -> bool:
+    """Return True if the guest agent is connected to its channel."""
+    targets = live.iterfind("devices/channel/target")
+    return any(target.get("name") == _AGENT_CHANNEL and target.get("state") == "connected" for target in targets)
+
+
+def agent_responds(domain: Any) -> bool:
+    """Return True if the guest agent responds (virDomainGetTime, which requires the agent)."""
+    if not _agent_connected(parse_xml(domain.XMLDesc(0))):
+        return False
+    try:
+        return bool(domain.getTime())
+    except libvirt.libvirtError:
+        return False
+
+
+def ssh_responds(addresses: Addresses, timeout: float = 2.0) -> bool:
+    """Return True if an SSH server responds at one of the addresses; `timeout` in seconds per address."""
+    return any(_has_ssh_banner(ip, timeout) for ips in addresses.values() for ip in ips)
+
+
+def _has_ssh_banner(ip: str, timeout: float) -> bool:
+    """Return True if a server sends an SSH identification string (RFC 4253, section 4.2)."""
+    try:
+        with socket.create_connection((ip, 22), timeout=timeout) as connection:
+            return connection.recv(4) == b"SSH-"
+    except OSError:
+        return False
+
+
+def addresses_from(domain: Any, live: Any, source: str, networks: HostNetworks) -> dict[str, list[str]]:
+    """Return the addresses of a guest from one of SOURCES, or {} if it has none. `live` is the live domain XML.
+
+    The agent is only queried if its channel is connected.
+    """
+    if source == "agent" and not _agent_connected(live):
+        return {}
+    try:
+        interfaces = domain.interfaceAddresses(SOURCES[source]) or {}
+    except libvirt.libvirtError:
+        # Not every guest and driver supports every source.
+        return {}
+    addresses: dict[str, list[str]] = {}
+    for interface in interfaces.values():
+        # VLAN and bond interfaces of a guest share the MAC address of their NIC.
+        ips = [entry["addr"] for entry in interface["addrs"] or ()]
+        addresses.setdefault((interface["hwaddr"] or "").lower(), []).extend(ips)
+    return networks.usable(live, addresses)
+
+
+def _usable_addresses(domain: Any) -> Addresses:
+    """Return the addresses at which a guest responds, or {} as long as `guest_addresses` does not report any.
+
+    A guest can use its address before the DHCP server has recorded the lease.
+    """
+    reachable = reachable_addresses(domain)
+    return reachable if reachable and guest_addresses(domain) else {}
+
+
+# Check and error text for each value of the option wait_for.
+WAIT_CONDITIONS: dict[str, tuple[Callable[[Any], Any], str]] = {
+    "ip": (_usable_addresses, "has no address"),
+    "agent": (agent_responds, "has no responding guest agent"),
+    "ssh": (lambda domain: ssh_responds(_usable_addresses(domain)), "has no responding SSH server"),
+}

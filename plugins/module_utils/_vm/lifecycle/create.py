@@ -1,0 +1,202 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan the creation of a VM: its domain XML, its volumes, and its cloud-init seed."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from copy import deepcopy
+from dataclasses import replace
+from typing import Any
+
+from ..._core.plan import Change
+from ..._core.units import GIB
+from ..._storage.osinfo.requirements import OsRequirements
+from ..._template.library.library import Template
+from ..._xml.domain.default_domain import default_domain
+from ..._xml.domain.desired_domain import DesiredDomain
+from ..._xml.domain.devices.device import DeviceSpec, device_class
+from ..._xml.domain.devices.disk import ROOT
+from ..._xml.domain.metadata import edit_metadata
+from ..._xml.domain.properties.domain_properties import DomainProperties
+from ..._xml.xml import remove_element, to_xml
+from . import journal
+from .changes import DefineVm
+from .disk_backends import ProvisionedDisk
+from .disks import DEFAULT_POOL, provision, with_media
+from .guest_payloads import plan_payloads
+from .image_conflicts import check_image_conflicts
+from .macs import with_macs
+from .nic_traffic import plan_traffic, resolve_nics
+from .nics import FIXED_ADDRESSES, check_fixed, check_nics, fixed_record
+from .plan_context import PlanContext
+from .spec import VmSpec
+from .template_defaults import seed_to_remember, with_defaults
+
+DEFAULT_NETWORK = "default"
+_DEFAULT_NICS = (DeviceSpec(DEFAULT_NETWORK, {"network": DEFAULT_NETWORK}),)
+_DEFAULTS = {"vcpus": 1, "memory": GIB}
+# The VM boots from the medium while the disk is empty, and from the disk after the installation.
+_BOOT_ORDER = ("hd", "cdrom")
+# Device models that operating systems without virtio drivers support.
+_FALLBACK_DISK_BUS, _FALLBACK_NIC_MODEL = "sata", "e1000e"
+
+
+def with_template(spec: VmSpec, context: PlanContext) -> VmSpec:
+    """Return the specification of a new VM, with the defaults of its template.
+
+    Raise ValidationError if the template cannot be cloned, or if its defaults refer to missing objects.
+    """
+    if not spec.template:
+        return spec
+    template = context.template(spec.template)
+    overridden = {*spec.machine, *spec.devices}
+    overridden |= {option for option in ("pool", "cloud_init") if getattr(spec, option)}
+    context.check_template(template, overridden)
+    return _with_medium(with_defaults(spec, template), template)
+
+
+def _with_medium(spec: VmSpec, template: Template) -> VmSpec:
+    """Return the spec of a new VM with the medium of its template in a CD-ROM drive, unless `cdroms` is set."""
+    if not template.iso:
+        return spec
+    devices = dict(spec.devices)
+    if "cdroms" not in devices:
+        devices["cdroms"] = device_class("cdroms").parse([dict(template.medium)])
+    return replace(spec, devices=devices, machine={**spec.machine, **_default_boot(spec)})
+
+
+def _default_boot(spec: VmSpec) -> dict[str, Any]:
+    """Return the default boot order, unless the spec sets a boot order for the VM or for individual devices."""
+    boot = spec.machine.get("boot") or {}
+    has_device_order = any(device.fields.get("boot_order") for devices in spec.devices.values() for device in devices)
+    if has_device_order or "order" in boot:
+        return {}
+    return {"boot": {**boot, **DomainProperties.normalize({"boot": {"order": list(_BOOT_ORDER)}})["boot"]}}
+
+
+def plan_creation(requested: VmSpec, spec: VmSpec, context: PlanContext) -> list[Change]:
+    """Return the changes that create a VM. `spec` is the `requested` specification with the defaults of its template.
+
+    The creation can be interrupted at any point. It starts with a domain XML without disks whose journal lists the new
+    volumes. Then the volumes are created, and finally the complete XML is defined, without the list. If a run finds the
+    list, it deletes these volumes, which no other VM has used, and starts again.
+    """
+    template = context.template(spec.template) if spec.template else None
+    platform = (spec.machine.get(name) or "" for name in ("arch", "machine"))
+    domain_xml = default_domain(spec.name, context.platform(spec.domain_type, *platform), spec.uuid)
+    spec = with_macs(spec, spec.devices.get("nics", _DEFAULT_NICS), domain_xml, None, context)
+    pool = spec.pool or (template.pool if template else DEFAULT_POOL)
+    disks = [provision(spec, disk, template, pool, context) for disk in desired_disks(spec, template)]
+    cloned = template is not None and not template.iso
+    seed, ignition = plan_payloads(spec, domain_xml, pool, cloned, context)
+    spec_devices = with_media(spec.name, spec.devices, None, context)
+    # For a clone, only the CPU and memory requirements of the operating system apply.
+    requirements = _os_requirements(spec, template, context)
+    devices = {**spec_devices, "disks": [disk.resolved for disk in disks]}
+    devices = _os_devices(None if cloned else requirements, devices)
+    check_nics(spec.name, devices["nics"], domain_xml, context)
+    devices["nics"] = resolve_nics(domain_xml, devices["nics"], context)
+    member = {"member": domain_xml.findtext("uuid")} if spec.record.get("fleet") else {}
+    metadata = {**_template_metadata(requested, template), **spec.record, **member}
+    edit_metadata(domain_xml, {**metadata, FIXED_ADDRESSES: fixed_record(domain_xml, devices["nics"])})
+    os_properties = _os_sizes(requirements) if cloned else _os_machine(requirements)
+    machine = {**_DEFAULTS, **os_properties, **DomainProperties.infer(spec.machine), **spec.machine}
+    paths = (seed.path if seed else None, ignition.path if ignition else None)
+    DesiredDomain(machine, devices, *paths).edit(domain_xml)
+    if requested.custom_xml is not None:
+        # Custom XML can change default values, but not the options that the user has set.
+        requested_devices = {option: devices[option] for option in requested.devices}
+        DesiredDomain(requested.machine, requested_devices, *paths, requested.custom_xml).edit(domain_xml)
+    installer: Sequence[ProvisionedDisk] = ()
+    if spec.install is not None:
+        from .install import plan
+
+        installer = plan.plan_installer(spec, disks, spec_devices.get("cdroms", ()), domain_xml, pool, context)
+    new_disks = [disk for disk in (*disks, seed, ignition, *installer) if disk and disk.change]
+    check_fixed(spec.name, None, domain_xml, context)
+    check_image_conflicts(spec.name, None, domain_xml, [disk.path for disk in new_disks], context)
+    filters = plan_traffic(spec.name, None, domain_xml, context)
+    context.check_definition(spec.name, to_xml(domain_xml))
+    return [*filters, *_creation_steps(spec.name, domain_xml, new_disks, _summary(domain_xml, template))]
+
+
+def _creation_steps(vm: str, domain_xml: Any, new_disks: Sequence[ProvisionedDisk], summary: str) -> list[Change]:
+    if not new_disks:
+        return [DefineVm(vm, to_xml(domain_xml), "define VM", summary)]
+    return [
+        DefineVm(vm, to_xml(_without_disks(domain_xml, new_disks)), "define VM", summary),
+        *(disk.change for disk in new_disks if disk.change),
+        DefineVm(vm, to_xml(domain_xml), "complete VM", ", ".join(disk.disk.name for disk in new_disks)),
+    ]
+
+
+def _without_disks(domain_xml: Any, new_disks: Sequence[ProvisionedDisk]) -> Any:
+    """Return a copy of the domain XML without disks, and with the new volumes in its journal."""
+    incomplete = deepcopy(domain_xml)
+    for node in incomplete.findall("devices/disk"):
+        remove_element(node)
+    volumes = [disk.volume_ref for disk in new_disks]
+    edit_metadata(incomplete, {"seed": None, "journal": journal.with_volumes({}, journal.CREATE, volumes)})
+    return incomplete
+
+
+def desired_disks(spec: VmSpec, template: Template | None) -> tuple[DeviceSpec, ...]:
+    """Return the disks of a new VM. A template adds its root disk, unless the VM has one or `disks` is empty."""
+    disks = tuple(spec.devices.get("disks", ()))
+    diskless = "disks" in spec.devices and not disks
+    if template is None or diskless or any(disk.name == ROOT for disk in disks):
+        return disks
+    return (DeviceSpec(ROOT, {"transient": True} if spec.machine.get("stateless") else {}), *disks)
+
+
+def _os_requirements(spec: VmSpec, template: Template | None, context: PlanContext) -> OsRequirements | None:
+    """Return the requirements of the operating system in `os`, or of the template if they are known."""
+    if spec.os:
+        return context.os_requirements(spec.os)
+    return context.known_system(template.os) if template and template.os else None
+
+
+def _template_metadata(requested: VmSpec, template: Template | None) -> dict[str, Any]:
+    if template is None:
+        return {}
+    metadata = {"template": template.name, "template_version": template.version}
+    return {**metadata, "cloud_init": seed_to_remember(requested, template)}
+
+
+def _summary(domain_xml: Any, template: Template | None) -> str:
+    values = DomainProperties.display_value(DomainProperties.read(domain_xml))
+    origin = [f"from template {template.label}"] if template else []
+    return ", ".join([f"{values['vcpus']} vCPU", values["memory"], domain_xml.get("type"), *origin])
+
+
+def _os_sizes(os_requirements: OsRequirements | None) -> dict[str, Any]:
+    """Return the number of vCPUs and the memory that an operating system requires, as far as known."""
+    sizes = {"vcpus": os_requirements.vcpus, "memory": os_requirements.memory} if os_requirements else {}
+    return {name: size for name, size in sizes.items() if size}
+
+
+def _os_machine(os_requirements: OsRequirements | None) -> dict[str, Any]:
+    """Return the domain properties for installing an operating system."""
+    return {**_os_sizes(os_requirements), **({"firmware": "efi"} if os_requirements and os_requirements.tpm else {})}
+
+
+def _os_devices(
+    os_requirements: OsRequirements | None, devices: Mapping[str, Sequence[DeviceSpec]]
+) -> dict[str, Sequence[DeviceSpec]]:
+    """Return the devices with models that the operating system has drivers for, unless they specify a model."""
+    if os_requirements is None:
+        return dict(devices)
+    adapted = dict(devices)
+    if not os_requirements.virtio_disk:
+        adapted["disks"] = _with_field(devices.get("disks", ()), "bus", _FALLBACK_DISK_BUS)
+    if not os_requirements.virtio_net:
+        adapted["nics"] = _with_field(devices.get("nics", ()), "model", _FALLBACK_NIC_MODEL)
+    if os_requirements.tpm and "tpm" not in devices:
+        adapted["tpm"] = device_class("tpm").parse({})
+    return adapted
+
+
+def _with_field(devices: Sequence[DeviceSpec], field: str, value: str) -> tuple[DeviceSpec, ...]:
+    return tuple(replace(device, fields={field: value, **device.fields}) for device in devices)

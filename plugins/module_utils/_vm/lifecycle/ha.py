@@ -1,0 +1,92 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plans of kvm_vm and kvm_fleet, as the cluster for high availability sees them."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from ..._core.hypervisor import Hypervisor
+from ..._core.plan import Plan, Resource
+from ..._ha.vms.member import not_a_member, read_member
+from ..._ha.vms.operation import Operation, with_cluster
+from .spec import VmSpec
+from .state import config_of
+
+_STATES = {"running": "running", "paused": "running", "restarted": "running", "stopped": "stopped", "absent": "stopped"}
+
+
+def with_ha(host: Hypervisor, resource: Resource[VmSpec], skip_moved: bool) -> Resource[VmSpec]:
+    """Return the resource for VMs, with the steps for the cluster.
+
+    With `skip_moved`, a VM that the cluster has moved to another host does not stop the changes of other VMs.
+    """
+
+    def elsewhere(spec: VmSpec) -> Plan | None:
+        facts = {"name": spec.name, "state": "moved", "status": {}}
+        warning = "skipped, because the cluster has it on another host; run the play again if it has changes."
+        return Plan(spec.name, warnings=[warning], facts=facts) if skip_moved else None
+
+    def plan_without_cluster(_host: Hypervisor, spec: VmSpec) -> Plan:
+        plan = resource.plan(host, spec)
+        if spec.ha and _enabled(spec):
+            host.assume(not_a_member(host))
+            from ..._ha.vms.plan import assumed_update
+
+            plan.changes.append(assumed_update(spec.ha))
+        return plan
+
+    if read_member(host) is None:
+        return replace(resource, plan=plan_without_cluster)
+    return with_cluster(host, resource, partial(_operation, host), elsewhere)
+
+
+def is_in_cluster(host: Hypervisor, name: str) -> bool:
+    """Return whether the cluster of this host manages a VM."""
+    if read_member(host) is None:
+        return False
+    from ..._ha.vms.definition import read_vms
+    from ..._ha.vms.state import last_known_cib
+
+    return name in read_vms(last_known_cib(host).find("configuration"))
+
+
+def _enabled(spec: VmSpec) -> bool | None:
+    if spec.state == "absent":
+        return False
+    return None if spec.ha is None else spec.ha.state != "absent"
+
+
+def _operation(host: Hypervisor, spec: VmSpec, plan: Plan) -> Operation:
+    domain = host.domain(spec.name)
+    is_saved = spec.state == "saved" or (domain and domain.hasManagedSaveImage() and spec.state != "running")
+    reasons = {
+        "is started by the cluster; remove autostart": spec.autostart,
+        "cannot have saved memory, which only one host could read; run it, or shut it down": is_saved,
+        "must be installed first; set 'install.wait: true'": spec.install and not spec.install.wait,
+        "is transient; define it first": domain and not domain.isPersistent(),
+    }
+    return Operation(
+        _enabled(spec),
+        spec.ha.options if spec.ha else {},
+        _STATES.get(spec.state, ""),
+        xml=_planned_xml(domain, plan) if plan.changes else None,
+        images=[backing.path for change in plan.changes if (backing := getattr(change, "backing", None))],
+        problems=list(filter(reasons.get, reasons)),
+    )
+
+
+def _planned_xml(domain: Any, plan: Plan) -> Any | None:
+    """Return the domain XML after a plan, or None if it does not change."""
+    from ..._xml.xml import parse_xml
+    from .changes import Configure, DefineVm
+
+    for change in reversed(plan.changes):
+        if isinstance(change, DefineVm):
+            return parse_xml(change.xml)
+        if isinstance(change, Configure):
+            return change.desired.applied_to(config_of(domain))[0]
+    return None

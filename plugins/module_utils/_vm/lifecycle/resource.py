@@ -1,0 +1,197 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""VMs as a resource for `converge`, which reads the current state, computes a plan, and applies it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, Callable
+
+from ..._core.check_mode import assumed_option
+from ..._core.errors import KvmError, ValidationError
+from ..._core.hypervisor import Hypervisor
+from ..._core.locks import lock_objects
+from ..._core.other_hosts import deletion_options
+from ..._core.plan import Outcome, Plan, Resource, converge, read_specs
+from ..._core.wait import wait_for
+from ..._libvirt.domain_status import all_statuses, reason_not_running
+from ..._xml.domain.argument_spec import member_arguments
+from .facts import read_current_facts
+from .ha import with_ha
+from .plan import plan_for
+from .spec import VmSpec, check_list
+from .state import require_domain
+
+# States without a running VM.
+_INACTIVE_STATES = ("stopped", "saved", "absent")
+
+
+def needs_wait(spec: VmSpec) -> bool:
+    """Return whether to wait for a VM. Only VMs that will be running are waited for."""
+    return (spec.wait_for != "none" or bool(spec.health_check)) and spec.state in ("running", "restarted")
+
+
+def wait_until_ready(host: Hypervisor, spec: VmSpec) -> None:
+    """Wait until a VM meets its `wait_for` condition and passes its health checks.
+
+    Raise KvmError immediately if it is not running.
+    """
+    domain = require_domain(host, spec.name)
+
+    def wait(option: str, is_ready: Callable[[], Any], error: str, timeout: int = spec.timeout) -> None:
+        def check() -> Any:
+            reason = reason_not_running(domain)
+            if reason:
+                problem = f"VM '{spec.name}' is {reason}, so '{option}' cannot succeed"
+                raise KvmError(f"{problem}; fix the cause, and run the play again.")
+            return is_ready()
+
+        wait_for(check, timeout, f"VM '{spec.name}' {error}", interval=0.5)
+
+    if spec.wait_for != "none":
+        from ..guest import addresses
+
+        condition, error = addresses.WAIT_CONDITIONS[spec.wait_for]
+        wait(f"wait_for: {spec.wait_for}", lambda: condition(domain), error)
+    if spec.health_check:
+        from ..guest.health import HealthCheck
+
+        checks = {name: value for name, value in spec.health_check.items() if name != "timeout"}
+        error = f"did not pass its health check ({' and '.join(f'{name} {value}' for name, value in checks.items())})"
+        timeout = spec.health_check.get("timeout", spec.timeout)
+        wait("health_check", HealthCheck(domain, **checks).passes, error, timeout)
+
+
+def order(spec: VmSpec) -> tuple[int, int]:
+    """Return the sort key of a VM: first VMs that are stopped or deleted, in reverse start order, then all others."""
+    return (0, -spec.start_order) if spec.state in _INACTIVE_STATES else (1, spec.start_order)
+
+
+def delay_after(spec: VmSpec, plan: Plan) -> float:
+    """Return the delay in seconds before the next VMs, which applies only if this VM is started."""
+    from . import power
+
+    return spec.start_delay if any(map(power.is_start, plan.changes)) else 0
+
+
+def vm_resource(brief: bool) -> Resource[VmSpec]:
+    """Return the resource definition of VMs. `brief` selects summary facts."""
+    return Resource(
+        name=lambda spec: spec.name,
+        plan=lambda host, spec: plan_for(host, spec, brief),
+        facts=lambda host, spec: read_current_facts(host, spec.name, brief),
+        needs_wait=needs_wait,
+        plans_last=lambda spec: spec.state == "absent",
+        wait_until_ready=wait_until_ready,
+        order=order,
+        delay_after=delay_after,
+    )
+
+
+def converge_vms(
+    host: Hypervisor,
+    specs: Sequence[VmSpec],
+    dry_run: bool,
+    parallel: int = 1,
+    brief: bool = False,
+    turn: Sequence[int] | None = None,
+    skip_moved: bool = False,
+) -> list[Outcome]:
+    """Bring VMs to their desired state, and return an outcome for each.
+
+    With `turn`, only VMs with this sort key are changed. Raise ValidationError if the list is inconsistent.
+    """
+    check_list(specs)
+    nics = [(nic.fields, spec.name) for spec in specs for nic in spec.devices.get("nics", ())]
+    host.mac_owners = {**{nic["mac"]: vm for nic, vm in nics if "mac" in nic}, **host.mac_owners}
+    names = [] if dry_run else [spec.name for spec in specs]
+    with lock_objects(host.uri, names, max((spec.timeout for spec in specs), default=0)):
+        _check_uuids(host, specs)
+        resource = with_ha(host, vm_resource(brief), skip_moved)
+        return converge(host, resource, specs, dry_run, parallel, tuple(turn) if turn else None)
+
+
+def _check_uuids(host: Hypervisor, specs: Sequence[VmSpec]) -> None:
+    """Raise ValidationError if a VM would get the UUID of another one, unless this task deletes that VM first."""
+    names = {spec.uuid: spec.name for spec in specs if spec.uuid and spec.state != "absent"}
+    if not names:
+        return
+    deleted = {spec.name for spec in specs if spec.state == "absent"}
+    for owner, status in host.cached("domain statuses", lambda: all_statuses(host.connection)).items():
+        uuid = status.domain.UUIDString()
+        if names.get(uuid, owner) != owner and owner not in deleted:
+            raise ValidationError(f"VM '{names[uuid]}': UUID {uuid} belongs to VM '{owner}'; change or remove uuid.")
+
+
+def turns_of(specs: Sequence[VmSpec], outcomes: Sequence[Outcome]) -> list[tuple[int, int]]:
+    """Return the sort keys of VMs that have changes, are waited for, or failed."""
+    pairs = zip(specs, outcomes)
+    return sorted({order(spec) for spec, outcome in pairs if outcome.changed or outcome.error or needs_wait(spec)})
+
+
+def restarted_vms(outcomes: Sequence[Outcome]) -> list[str]:
+    """Return the names of the VMs that a plan stops and starts again."""
+    return [
+        outcome.name
+        for outcome in outcomes
+        if any(getattr(change, "after", "") == "stopped" for change in outcome.plan.changes)
+        and any(getattr(change, "creates_process", False) for change in outcome.plan.changes)
+    ]
+
+
+def fleet_options() -> dict[str, Any]:
+    """Return the argument spec of a fleet: a list of VMs with common defaults."""
+    member = member_arguments()
+    defaults = {name: option for name, option in member.items() if name != "name"}
+    return {
+        "vms": {"type": "list", "elements": "dict", "required": True, "options": member},
+        "defaults": {"type": "dict", "options": defaults},
+        "fleet": {"type": "str"},
+        "purge": {"type": "bool", "default": False},
+        "purge_all": {"type": "bool", "default": False},
+        "purge_limit": {"type": "int", "default": 50},
+        "listed_elsewhere": {"type": "list", "elements": "str", "default": []},
+        "must_exist": {"type": "list", "elements": "str"},
+        "parallel": {"type": "int", "default": 4},
+        "turn": {"type": "list", "elements": "int"},
+        "cluster_macs": {
+            "type": "dict",
+            "options": {
+                "owners": {"type": "dict", "default": {}},
+                "position": {"type": "int", "default": 0},
+                "hosts": {"type": "int", "default": 1},
+            },
+        },
+        **assumed_option(),
+        **deletion_options("other_hosts", "trash_days"),
+    }
+
+
+def set_cluster_macs(host: Hypervisor, option: Mapping[str, Any] | None) -> None:
+    """Store the option cluster_macs for the plans of this run. Raise ValidationError if it is invalid."""
+    if not option:
+        return
+    position, hosts = option["position"] or 0, option["hosts"] or 1
+    if not 1 <= hosts <= 10000:
+        raise ValidationError(f"cluster_macs.hosts {hosts} is out of range; choose 1 to 10000.")
+    if not 0 <= position < hosts:
+        raise ValidationError(
+            f"cluster_macs.position {position} is out of range; set 0 to the number of hosts minus 1."
+        )
+    host.mac_owners = {mac.lower(): str(vm) for mac, vm in (option["owners"] or {}).items()}
+    host.mac_share = position, hosts
+
+
+def fleet_specs(params: Mapping[str, Any]) -> list[VmSpec]:
+    """Return the specifications of the members of a fleet, completed with the common defaults.
+
+    Raise ValidationError, with the errors of all members, if any of them is invalid.
+    """
+    defaults = _set_options(params["defaults"])
+    members = ({"fleet": params["fleet"], **defaults, **_set_options(item)} for item in params["vms"])
+    return read_specs(VmSpec.from_params, members)
+
+
+def _set_options(params: Mapping[str, Any] | None) -> dict[str, Any]:
+    return {key: value for key, value in (params or {}).items() if value is not None}

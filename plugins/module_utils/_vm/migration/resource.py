@@ -1,0 +1,75 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Migrations of VMs as a resource for `converge`."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import Any
+
+from ..._core.hypervisor import Hypervisor
+from ..._core.locks import lock_objects
+from ..._core.plan import Outcome, Plan, Resource, converge
+from ..._ha.vms.operation import Operation, with_cluster
+from .job import Report, statistics
+from .peer import peer, peers_of
+from .plan import MigrationPlanner
+from .spec import MigrationSpec
+from .state import find_vm
+
+_LOCK_SECONDS = 600
+
+
+def _facts(host: Hypervisor, spec: MigrationSpec) -> dict[str, Any]:
+    """Return where a VM is. Values of the last migration are only known as long as the VM runs."""
+    here = find_vm(host, spec.name)
+    there = peer(host, spec.uri)
+    found = here or find_vm(there, spec.name)
+    if found is None:
+        return {"name": spec.name, "host": None, "state": "absent"}
+    location = (host if here else there).connection.getHostname()
+    last = {} if here or not found.is_active else {"migration": statistics(found.domain)}
+    return {"name": spec.name, "host": location, "state": found.state.power, **last}
+
+
+def converge_migrations(
+    host: Hypervisor, specs: Sequence[MigrationSpec], dry_run: bool, parallel: int, report: Report
+) -> list[Outcome]:
+    """Migrate VMs to another host, up to `parallel` at the same time."""
+    planner = MigrationPlanner(host, dry_run, report)
+    resource: Resource[MigrationSpec] = Resource(
+        name=lambda spec: spec.name, plan=lambda _host, spec: planner.plan(spec), facts=_facts
+    )
+
+    def operation(spec: MigrationSpec, _plan: Plan) -> Operation:
+        destination = spec.uri, peer(host, spec.uri).connection.getHostname()
+        return Operation(destination=destination, companions=[other.name for other in specs])
+
+    def elsewhere(spec: MigrationSpec) -> Plan | None:
+        return Plan(spec.name) if find_vm(peer(host, spec.uri), spec.name) else None
+
+    names = [] if dry_run else [spec.name for spec in specs]
+    with lock_objects(host.uri, names, _LOCK_SECONDS), peers_of(host):
+        return converge(host, with_cluster(host, resource, operation, elsewhere), specs, dry_run, parallel)
+
+
+class Progress:
+    """A new file with lines of text about active migrations, which the action plugin shows on the control node.
+
+    Errors are ignored, because a migration does not depend on it.
+    """
+
+    def __init__(self, path: str | None) -> None:
+        self._file = -1
+        with suppress(OSError):
+            if path:
+                self._file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o644)
+
+    def __call__(self, text: str) -> None:
+        """Add a line."""
+        with suppress(OSError):
+            if self._file >= 0:
+                os.write(self._file, f"{text}\n".encode())
