@@ -8,15 +8,15 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-
+from ..plugin_utils._action import ModuleAction
 from .kvm_migrate import destination_options
 
 
-class ActionModule(ActionBase):
-    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
+class ActionModule(ModuleAction):
+    _supports_async = False
+
+    def execute(self, task_vars: Any) -> dict[str, Any]:
         """Run the module. It reads the clock of the host at some moment between its start and its end."""
-        super().run(tmp, task_vars)
         arguments, name = dict(self._task.args), task_vars["inventory_hostname"]
         inspects = arguments.get("phase") == "inspect"
         if inspects:

@@ -8,13 +8,14 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from ansible.plugins.action import ActionBase
+from ..plugin_utils._action import ModuleAction
 
 
-class ActionModule(ActionBase):
-    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
+class ActionModule(ModuleAction):
+    _supports_async = False
+
+    def execute(self, task_vars: Any) -> dict[str, Any]:
         """Run the module. It reads the clock of the host at some moment between its start and its end."""
-        super().run(tmp, task_vars)
         start = time.time()
         result: dict[str, Any] = self._execute_module("kvmops.datacenter.kvm_host_check", task_vars=task_vars)
         if "host" in result:

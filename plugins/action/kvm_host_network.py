@@ -10,10 +10,10 @@ from collections.abc import Iterator
 from typing import Any
 
 from ansible.errors import AnsibleActionFail, AnsibleError
-from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._network.host.trial import APPLIED, CONFIRMED, PENDING, RESTORED
+from ..plugin_utils._action import ModuleAction
 
 Result = dict[str, Any]
 
@@ -21,10 +21,11 @@ Result = dict[str, Any]
 _GRACE = 300
 
 
-class ActionModule(ActionBase):
-    def run(self, tmp: Any = None, task_vars: Any = None) -> Result:
+class ActionModule(ModuleAction):
+    _supports_async = False
+
+    def execute(self, task_vars: Any) -> Result:
         """Run the module, and follow the change that it has started."""
-        super().run(tmp, task_vars)
         self._variables, self._name = task_vars, task_vars["inventory_hostname"]
         if self._connection.transport == "ssh":
             # A change can interrupt a connection without closing it.

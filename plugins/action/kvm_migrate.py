@@ -10,10 +10,10 @@ from collections.abc import Mapping
 from contextlib import AbstractContextManager
 from typing import Any
 
-from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..filter.network_address import network_address
+from ..plugin_utils._action import ModuleAction
 from ..plugin_utils._transfer_progress import call_repeatedly
 
 _MODULE = "kvmops.datacenter.kvm_migrate"
@@ -21,12 +21,9 @@ _MODULE = "kvmops.datacenter.kvm_migrate"
 _INTERVAL = 2.0
 
 
-class ActionModule(ActionBase):
-    _supports_async = True
-
-    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
+class ActionModule(ModuleAction):
+    def execute(self, task_vars: Any) -> dict[str, Any]:
         """Run the module. Show the progress of migrations, except in the background."""
-        super().run(tmp, task_vars)
         arguments = dict(self._task.args)
         destination = arguments.get("destination")
         hostvars = (task_vars or {}).get("hostvars", {})

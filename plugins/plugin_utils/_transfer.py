@@ -20,11 +20,11 @@ from pathlib import Path
 from typing import Any, Callable
 
 from ansible.errors import AnsibleError
-from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._core.errors import KvmError, ValidationError
 from ..module_utils._storage.image.image_ref import ImageRef
+from ._action import ModuleAction
 from ._transfer_progress import read_position, report_progress
 
 Options = dict[str, Any]
@@ -34,20 +34,18 @@ _MAX_AGE_MINUTES = 60
 _PROC = Path("/proc")
 
 
-class TransferAction(ActionBase):
+class TransferAction(ModuleAction):
     """Base class of actions for modules that manage one object or a list of them, and use files of the control node.
 
     Tasks without a transfer support `async`.
     """
 
-    _supports_async = True
     # Name of the module, and of its option for a list of objects.
     _module = ""
     _list_option = ""
 
-    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
+    def execute(self, task_vars: Any) -> dict[str, Any]:
         """Run the module, and transfer the files that it needs."""
-        super().run(tmp, task_vars)
         arguments = dict(self._task.args)
         objects, listed = [arguments], arguments.get(self._list_option)
         # The module rejects all other values.

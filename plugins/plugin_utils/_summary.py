@@ -1,0 +1,110 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The summary at the end of each playbook: what has changed, or would change.
+
+Each task runs in its own process, so the changes are collected in a file. Ansible deletes it at the end of the run.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ansible import constants
+
+# The playbooks of the collection set this variable.
+ENABLED = "__kvm_summary"
+_MAX_LINES, _MAX_CHANGES = 100, 8
+_KINDS = {
+    "kvm_network": "network",
+    "kvm_pool": "pool",
+    "kvm_security_group": "security group",
+    "kvm_template": "template",
+}
+_FOR_VMS = ("kvm_fleet", "kvm_migrate", "kvm_snapshot", "kvm_trash", "kvm_vm", "kvm_ha")
+
+
+class Change(NamedTuple):
+    """A change of an object. `subject` is empty for the host itself, and `host` is empty for a VM."""
+
+    subject: str
+    host: str
+    text: str
+
+
+def changes_in(module: str, arguments: Mapping[str, Any], result: Mapping[str, Any], host: str) -> Iterator[Change]:
+    """Yield the changes in the result of a module. Objects that have failed are named as such."""
+    errors = result.get("errors") or {}
+    if result.get("failed") and not errors:
+        return
+    vms = {vm["name"]: vm for vm in result.get("vms") or ()}
+    changed = set()
+    for entry in result.get("plan") or ():
+        name = entry.get("name", "")
+        if module not in _FOR_VMS:
+            subject, place = f"{_KINDS[module]} {name}" if module in _KINDS else "", host
+        else:
+            subject, place = name, ""
+        if name in errors:
+            yield Change(subject, place, "failed, see above")
+        elif module == "kvm_migrate" and arguments.get("destination"):
+            yield Change(subject, place, _migration(vms.get(name, {}), host, arguments["destination"]))
+        else:
+            changed.add(name)
+            yield Change(subject, place, entry["summary"] + (" at the next boot" if entry["when"] != "now" else ""))
+    status = result.get("status") or {}
+    for name in sorted(changed & status.keys()):
+        if status[name].get("ip"):
+            yield Change(name, "", f"on {host} at {status[name]['ip']}")
+
+
+def _migration(vm: Mapping[str, Any], source: str, destination: str) -> str:
+    values = vm.get("migration") or {}
+    times = f", {values['seconds']:.3g} s, downtime {values['downtime_ms']} ms" if values.get("seconds") else ""
+    return f"{source} -> {destination}{times}"
+
+
+def _file() -> Path:
+    return Path(constants.DEFAULT_LOCAL_TMP, "kvmops-changes")
+
+
+def record(changes: Iterable[Change]) -> None:
+    """Add changes to the summary. One write to the end of a file does not mix with those of other processes."""
+    text = "".join(f"{json.dumps(change)}\n" for change in changes)
+    if text:
+        with _file().open("ab", buffering=0) as file:
+            file.write(text.encode())
+
+
+def take() -> list[Change]:
+    """Return the recorded changes, and forget them."""
+    if not _file().exists():
+        return []
+    lines = _file().read_text(encoding="utf-8").splitlines()
+    _file().unlink()
+    return [Change(*json.loads(line)) for line in lines]
+
+
+def summary(changes: Iterable[Change], check_mode: bool, missing: Sequence[str] = ()) -> list[str]:
+    """Return one line for each object. Hosts with the same changes share a line. `missing` hosts have failed."""
+    texts: dict[tuple[str, str], dict[str, None]] = {}
+    for change in changes:
+        texts.setdefault((change.subject, change.host), {})[change.text] = None
+    hosts: dict[tuple[str, str], list[str]] = {}
+    for (subject, host), found in texts.items():
+        hosts.setdefault((subject, "; ".join(_shortened(list(found), _MAX_CHANGES))), []).append(host)
+    lines = [
+        f"{' on '.join(filter(None, [subject, ', '.join(sorted(names))]))}: {text}"
+        for (subject, text), names in hosts.items()
+    ]
+    lines = _shortened(lines, _MAX_LINES) or ["No changes."]
+    head = ["Check mode. A real run would make these changes:"] if check_mode and hosts else []
+    tail = [f"Incomplete on {', '.join(missing)}: failed or unreachable, see above."] if missing else []
+    return [*head, *lines, *tail]
+
+
+def _shortened(items: list[str], limit: int) -> list[str]:
+    return items if len(items) <= limit + 1 else [*items[:limit], f"and {len(items) - limit} more (see --diff)"]
