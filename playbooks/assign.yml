@@ -4,43 +4,48 @@
   hosts: kvm_hosts
   gather_facts: false
   vars:
-    kvm_assign_cluster_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
-    # The list can also be text with commas.
-    kvm_assign_selected_users: "{{ [kvm_assign_users | default([])] | flatten | join(',') | split(',') | map('trim') | select }}"
-    kvm_assign_found_vms: "{{ vm_fleet_result.vms | default([]) | selectattr('owner', 'defined') | selectattr('owner', 'in', kvm_assign_selected_users) }}"
+    __kvm_summary: true
   tasks:
     - name: Check the control node
-      ansible.builtin.import_tasks: tasks/check_ansible.yml
+      kvmops.datacenter._begin:
+      run_once: true
+      tags: [always]
 
     - name: Manage the VMs of the pools
       ansible.builtin.import_role:
         name: kvmops.datacenter.vm_fleet
+        # The planner checks the variables, once for all hosts.
+        rolespec_validate: false
       vars:
         vm_fleet_vms: []
         vm_fleet_vm_pools: "{{ kvm_vm_pools | default([]) }}"
         vm_fleet_assign:
           pool: "{{ kvm_assign_pool | default('') }}"
-          users: "{{ kvm_assign_selected_users }}"
+          users: "{{ kvm_assign_users | default([]) }}"
           number: "{{ kvm_assign_number | default(1) }}"
         vm_fleet_defaults: "{{ kvm_vm_defaults | default({}) }}"
         vm_fleet_mac_range: "{{ kvm_mac_range | default('') }}"
         vm_fleet_parallel: "{{ kvm_parallel | default(4) }}"
-        vm_fleet_hosts: "{{ kvm_assign_cluster_hosts }}"
+        vm_fleet_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
         vm_fleet_trash_days: "{{ kvm_trash_days | default(3) }}"
         vm_fleet_uri: "{{ kvm_uri | default(omit) }}"
 
+    - name: Find the VMs of the users
+      kvmops.datacenter._plan:
+        planner: guests.show_desktops
+        read: __vm_fleet_read
+        results: {fleet: vm_fleet_result}
+      run_once: true
+      register: __kvm_plan
+
     - name: Show the VMs of the users
-      ansible.builtin.debug:
-        msg: "{{ kvm_assign_shown_lines }}"
-      when: kvm_assign_found_vms | length > 0
+      ansible.builtin.include_tasks: "{{ __kvm_plan_step.file }}"
+      loop: "{{ __kvm_plan.steps[inventory_hostname] }}"
+      loop_control:
+        loop_var: __kvm_plan_step
+        label: "{{ __kvm_plan_step.name }}"
       vars:
-        kvm_assign_shown_lines: >-
-          {%- set lines = [] -%}
-          {%- for vm in kvm_assign_found_vms -%}
-          {%- set status = vm_fleet_result.status[vm.name] -%}
-          {%- set ports = status.graphics | selectattr('port', 'defined') -%}
-          {%- set _ = lines.append(
-                vm.owner ~ ': ' ~ vm.name ~ (', address ' ~ status.ip if status.ip else '')
-                ~ (', ' ~ ports[0].type ~ ' port ' ~ ports[0].port ~ ' of ' ~ inventory_hostname if ports else '')) -%}
-          {%- endfor -%}
-          {{ lines }}
+        __kvm_step: "{{ __kvm_plan_step }}"
+
+    - name: Summary
+      ansible.builtin.import_tasks: tasks/summary.yml

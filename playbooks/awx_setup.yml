@@ -11,7 +11,9 @@
     __awx_organization: "{{ kvm_awx_organization | default('Default') }}"
   tasks:
     - name: Check the control node
-      ansible.builtin.import_tasks: tasks/check_ansible.yml
+      kvmops.datacenter._begin:
+      run_once: true
+      tags: [always]
 
     - name: Check the variables
       ansible.builtin.fail:

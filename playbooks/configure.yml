@@ -1,11 +1,13 @@
 ---
 # Applies the roles in kvm_guest_roles to the running guests that the inventory plugin has found.
 - name: Configure guests
-  hosts: "{{ kvm_only_guests | default('all') }},&kvm_guests,&state_running"
+  hosts: "{{ [kvm_select | default(kvm_only_guests) | default('all')] | flatten | join(',') }},&kvm_guests,&state_running"
   gather_facts: false
   tasks:
     - name: Check the control node
-      ansible.builtin.import_tasks: tasks/check_ansible.yml
+      kvmops.datacenter._begin:
+      run_once: true
+      tags: [always]
 
     - name: Gather the facts of guests with roles
       ansible.builtin.gather_facts:

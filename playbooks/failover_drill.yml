@@ -6,7 +6,9 @@
   any_errors_fatal: true
   tasks:
     - name: Check the control node
-      ansible.builtin.import_tasks: tasks/check_ansible.yml
+      kvmops.datacenter._begin:
+      run_once: true
+      tags: [always]
 
     - name: Check the cluster and its fence devices
       kvmops.datacenter.kvm_ha_drill:
@@ -53,7 +55,8 @@
             ansible_become: false
           when: not ansible_check_mode
 
-        - name: Fail if the cluster has not recovered
-          ansible.builtin.fail:
-            msg: "The drill failed: {{ __drill.problems | join(', ') }}; see the report and 'pcs status'."
-          when: __drill.problems | default([]) | length > 0
+        - name: Check that the cluster has recovered
+          ansible.builtin.assert:
+            that: __drill.problems | default([]) | length == 0
+            fail_msg: "The drill failed: {{ __drill.problems | default([]) | join(', ') }}; see the report and 'pcs status'."
+            quiet: true

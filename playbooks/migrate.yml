@@ -3,18 +3,21 @@
 - name: Migrate VMs
   hosts: kvm_hosts
   gather_facts: false
+  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars:
+    __kvm_summary: true
   tasks:
     - name: Check the control node
-      ansible.builtin.import_tasks: tasks/check_ansible.yml
+      kvmops.datacenter._begin:
+      run_once: true
+      tags: [always]
 
     - name: Migrate the VMs
       ansible.builtin.import_role:
         name: kvmops.datacenter.host_maintenance
         tasks_from: migrate
-      vars:
-        host_maintenance_vms: "{{ kvm_migrate_vms | default([]) }}"
-        host_maintenance_destinations: "{{ kvm_migrate_destination | default([]) }}"
-        host_maintenance_migration: "{{ kvm_migration_options | default({}) }}"
-        host_maintenance_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
-        host_maintenance_trash_days: "{{ kvm_trash_days | default(3) }}"
-        host_maintenance_uri: "{{ kvm_uri | default(omit) }}"
+        # The planner checks the variables, once for all hosts.
+        rolespec_validate: false
+
+    - name: Summary
+      ansible.builtin.import_tasks: tasks/summary.yml

@@ -3,18 +3,24 @@
 - name: Select the host to retire
   hosts: kvm_hosts
   gather_facts: false
+  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars:
+    __kvm_summary: true
   tasks:
-    - name: Check the control node
-      ansible.builtin.import_tasks: tasks/check_ansible.yml
+    - name: Check the inventory
+      kvmops.datacenter._begin:
+        planners: [onboarding]
+      run_once: true
+      tags: [always]
 
     - name: Check the name of the host
-      ansible.builtin.fail:
-        msg: >-
+      ansible.builtin.assert:
+        that: kvm_retire_host | default('') in ansible_play_hosts_all and hostvars[kvm_retire_host].kvm_manage_hosts | default(true) | bool
+        fail_msg: >-
           Set kvm_retire_host to one of these hosts, for which kvm_manage_hosts must not be false: {{ ansible_play_hosts_all | join(', ') }}.
           Nothing was changed.
-      when: >-
-        kvm_retire_host | default('') not in ansible_play_hosts_all
-        or not hostvars[kvm_retire_host].kvm_manage_hosts | default(true) | bool
+        quiet: true
+      run_once: true
       tags: [always]
 
     - name: Skip hosts that are not in a high availability cluster with the host
@@ -32,6 +38,7 @@
     - name: Evacuate the host while it is a member
       ansible.builtin.include_role:
         name: kvmops.datacenter.host_maintenance
+        rolespec_validate: false
         apply:
           any_errors_fatal: true
       vars:
@@ -39,19 +46,35 @@
         host_maintenance_state: maintenance
         host_maintenance_strategy: fail
         host_maintenance_strategies: {}
-        host_maintenance_migration: "{{ kvm_migration_options | default({}) }}"
-        host_maintenance_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] }}"
-        host_maintenance_trash_days: "{{ kvm_trash_days | default(3) }}"
-        host_maintenance_uri: "{{ kvm_uri | default(omit) }}"
       when: hostvars[kvm_retire_host].__retire_member.stat.exists
 
 - name: Remove the host from the high availability cluster
-  ansible.builtin.import_playbook: ha.yml
+  hosts: kvm_hosts
+  gather_facts: false
+  vars_files: [vars/roles.yml, vars/derived.yml]
   vars:
-    __ha_retired_host: "{{ kvm_retire_host }}"
+    __kvm_summary: true
+    __kvm_retired_host: "{{ kvm_retire_host }}"
+  tasks:
+    - name: Manage high availability
+      ansible.builtin.import_tasks: tasks/site/ha.yml
 
 - name: Retire the host
-  ansible.builtin.import_playbook: onboard.yml
+  hosts: kvm_hosts
+  gather_facts: false
+  vars_files: [vars/roles.yml, vars/derived.yml]
   vars:
+    __kvm_summary: true
     host_onboarding_retire_host: "{{ kvm_retire_host }}"
     host_onboarding_retire_unreachable: "{{ kvm_retire_unreachable | default(false) }}"
+  tasks:
+    - name: Manage hosts
+      ansible.builtin.import_tasks: tasks/site/onboarding.yml
+
+# In a play of its own, because the others end early for some hosts.
+- name: Show the changes
+  hosts: kvm_hosts
+  gather_facts: false
+  tasks:
+    - name: Summary
+      ansible.builtin.import_tasks: tasks/summary.yml

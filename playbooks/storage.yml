@@ -3,21 +3,17 @@
 - name: Manage storage pools
   hosts: kvm_hosts
   gather_facts: false
-  tags: [pools]
+  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars:
+    __kvm_summary: true
   tasks:
     - name: Check the control node
-      ansible.builtin.import_tasks: tasks/check_ansible.yml
+      kvmops.datacenter._begin:
+      run_once: true
+      tags: [always]
 
-    - name: Skip hosts without libvirt in check mode
-      ansible.builtin.meta: end_host
-      when: host_onboarding_result_bare | default(false)
+    - name: Manage storage pools
+      ansible.builtin.import_tasks: tasks/site/storage.yml
 
-    - name: Manage the pools
-      ansible.builtin.import_role:
-        name: kvmops.datacenter.storage
-      vars:
-        storage_pools: "{{ kvm_pools | default([]) }}"
-        storage_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
-        storage_check: "{{ kvm_check_storage | default(true) }}"
-        storage_lock_pool: "{{ kvm_lock_pool | default('') }}"
-        storage_uri: "{{ kvm_uri | default(omit) }}"
+    - name: Summary
+      ansible.builtin.import_tasks: tasks/summary.yml

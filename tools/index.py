@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Generate argument specs as JSON from the declarations of the options: `python -m tools.index`."""
+"""Generate the files that follow from the declarations of options and variables: `python -m tools.index`."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from tools import variables
 from tools.link import ROOT, link_collection
 
 PLUGINS = "ansible_collections.kvmops.datacenter.plugins"
@@ -56,16 +57,14 @@ def module(name: str) -> Any:
 
 
 def entry_options() -> dict[str, Any]:
-    """Return the options of networks, pools, and templates in inventories, without the defaults of a template."""
-    template = module("module_utils._template.publish.spec").template_options()
-    return {
-        "network": module("module_utils._network.virtual.spec").network_options(),
-        "cluster_network": module("module_utils._network.host.spec").NETWORK_OPTIONS,
-        "uplink": module("module_utils._network.host.spec").UPLINK_OPTIONS,
-        "pool": module("module_utils._storage.pool.spec").pool_options(),
-        "security_group": module("module_utils._network.security_group.spec").security_group_options(),
-        "template": {name: entry for name, entry in template.items() if name != "defaults" and name[0] != "_"},
-    }
+    """Return the options of the entries of inventories, without the defaults of a template."""
+    found = {}
+    for entry_type, source in module("plugin_utils._entries").GENERATED.items():
+        path, _colon, name = source.partition(":")
+        options = getattr(module(f"module_utils.{path}"), name)
+        options = options() if callable(options) else options
+        found[entry_type] = {key: entry for key, entry in options.items() if key != "defaults" and key[0] != "_"}
+    return found
 
 
 def generate() -> dict[Path, str]:
@@ -86,6 +85,7 @@ def generate() -> dict[Path, str]:
             name="OPTIONS",
             data=entries,
         ),
+        **dict(variables.generate(module("plugin_utils._play.declarations"))),
     }
 
 

@@ -9,6 +9,7 @@ import time
 from typing import Any
 
 from ..plugin_utils._action import ModuleAction
+from ..plugin_utils._play.hosts import Play, planner_module
 from .kvm_migrate import destination_options
 
 
@@ -32,6 +33,14 @@ class ActionModule(ModuleAction):
                 and device not in arguments.get("cluster", ())
             ):
                 arguments["quorum_device"] = task_vars["hostvars"][device].get("ansible_host", device)
+        if "_fence_devices_of" in arguments:
+            # The role passes only the names of the hosts, so that the secrets of their devices are in no fact.
+            play, role = Play(self._task, self._templar, task_vars), planner_module("ha")
+            arguments["fence_devices"] = [
+                {**device, "host": host}
+                for host in arguments.pop("_fence_devices_of")
+                for device in play.settings(host, role)["fence_devices"]
+            ]
         start = time.time()
         result: dict[str, Any] = self._execute_module(
             "kvmops.datacenter.kvm_ha_cluster", arguments, task_vars=task_vars

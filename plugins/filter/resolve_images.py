@@ -79,8 +79,6 @@ from ansible.errors import AnsibleFilterError
 
 Images = Mapping[str, Mapping[str, Any]]
 
-_IMAGE_OPTIONS = ("url", "os", "description")
-
 
 def resolve_images(
     templates: Sequence[Mapping[str, Any]],
@@ -93,9 +91,8 @@ def resolve_images(
     from ..module_utils._core.errors import ValidationError
     from ..plugin_utils._catalog import images
 
-    osinfo_images = {image["name"]: {option: image[option] for option in _IMAGE_OPTIONS} for image in known}
     try:
-        return images.resolve_images(templates, {**osinfo_images, **(catalog or catalogue or {})}, pool)
+        return images.resolve_images(templates, images.with_osinfo(catalog or catalogue or {}, known), pool)
     except ValidationError as error:
         raise AnsibleFilterError(str(error)) from None
 

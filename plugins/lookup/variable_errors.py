@@ -13,7 +13,7 @@ author:
 description:
   - Compares the variables of a host with those that the playbooks and roles of this collection use. Returns a message
     for each variable that is probably misspelled, such as C(kvm_prallel).
-  - Only variables that start with C(kvm_), C(host_maintenance_), C(storage_), C(template_library_), or C(vm_fleet_) are
+  - Only variables that start with C(kvm_) or with the name of a role of the collection are
     checked. Names that are not similar to a variable of the collection, such as C(kvm_rack), are allowed.
   - Shows a warning for each deprecated variable.
 options: {}
@@ -43,22 +43,10 @@ _raw:
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase
-from ansible.utils.display import Display
 
-from ..module_utils._core.deprecated import VARIABLES
-from ..plugin_utils._variables import misspelled_variables
+from ..plugin_utils._play.declarations import variable_errors
 
 
 class LookupModule(LookupBase):
     def run(self, terms: list[str], variables: Any = None, **_options: Any) -> list[str]:
-        names = list(variables or ())
-        for name in sorted(VARIABLES.keys() & names):
-            Display().deprecated(
-                f"Variable '{name}' is deprecated; {VARIABLES[name]}.",
-                version="2.0.0",
-                collection_name="kvmops.datacenter",
-            )
-        return [
-            f"Variable '{name}' does not exist; did you mean '{match}'? If it is your own, rename it."
-            for name, match in misspelled_variables(names)
-        ]
+        return variable_errors(list(variables or ()))

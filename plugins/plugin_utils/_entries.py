@@ -18,6 +18,16 @@ from ._entry_options import OPTIONS
 
 Options = Mapping[str, Any]
 
+# The declarations in module_utils from which `python -m tools.index` generates `OPTIONS`.
+GENERATED = {
+    "network": "_network.virtual.spec:network_options",
+    "cluster_network": "_network.host.spec:NETWORK_OPTIONS",
+    "uplink": "_network.host.spec:UPLINK_OPTIONS",
+    "pool": "_storage.pool.spec:pool_options",
+    "security_group": "_network.security_group.spec:security_group_options",
+    "template": "_template.publish.spec:template_options",
+}
+
 
 def template_options() -> dict[str, Any]:
     """Return the options of a template that an inventory can set."""
@@ -47,6 +57,19 @@ _ENTRY_TYPES: Mapping[str, tuple[str, Callable[[], Options]]] = {
     "uplink": ("Uplink", lambda: OPTIONS["uplink"]),
 }
 ENTRY_TYPES = tuple(_ENTRY_TYPES)
+# The type of the entries in the variables of the roles.
+ENTRY_VARIABLES = {
+    "cluster_networking_networks": "cluster_network",
+    "cluster_networking_security_groups": "security_group",
+    "cluster_networking_uplinks": "uplink",
+    "cluster_networking_virtual_networks": "network",
+    "storage_pools": "pool",
+    "template_library_templates": "template",
+    "vm_fleet_defaults": "vm",
+    "vm_fleet_vm_pools": "vm_pool",
+    "vm_fleet_vms": "vm",
+    "kvm_vms": "vm",
+}
 
 
 def entry_errors(entry_type: str, entries: Any) -> list[str]:

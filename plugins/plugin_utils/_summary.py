@@ -17,7 +17,7 @@ from ansible import constants
 
 # The playbooks of the collection set this variable.
 ENABLED = "__kvm_summary"
-_MAX_LINES, _MAX_CHANGES = 100, 8
+_MAX_LINES, _MAX_CHANGES, _MAX_HOST_CHANGES = 100, 8, 3
 _KINDS = {
     "kvm_network": "network",
     "kvm_pool": "pool",
@@ -41,7 +41,6 @@ def changes_in(module: str, arguments: Mapping[str, Any], result: Mapping[str, A
     if result.get("failed") and not errors:
         return
     vms = {vm["name"]: vm for vm in result.get("vms") or ()}
-    changed = set()
     for entry in result.get("plan") or ():
         name = entry.get("name", "")
         if module not in _FOR_VMS:
@@ -53,12 +52,20 @@ def changes_in(module: str, arguments: Mapping[str, Any], result: Mapping[str, A
         elif module == "kvm_migrate" and arguments.get("destination"):
             yield Change(subject, place, _migration(vms.get(name, {}), host, arguments["destination"]))
         else:
-            changed.add(name)
             yield Change(subject, place, entry["summary"] + (" at the next boot" if entry["when"] != "now" else ""))
+    yield from _status_of_vms(result, host) if module == "kvm_fleet" else ()
+
+
+def _status_of_vms(result: Mapping[str, Any], host: str) -> Iterator[Change]:
+    """Yield the addresses of changed VMs, and the changes that wait for a restart."""
     status = result.get("status") or {}
-    for name in sorted(changed & status.keys()):
+    for name in sorted({entry["name"] for entry in result.get("plan", ())} & status.keys()):
         if status[name].get("ip"):
             yield Change(name, "", f"on {host} at {status[name]['ip']}")
+    # With turns to come, the VM may still be restarted.
+    pending = result.get("restart_required") if not result.get("turns") else None
+    for name, reasons in (pending or {}).items():
+        yield Change(name, "", f"restart required: {', '.join(reasons)}")
 
 
 def _migration(vm: Mapping[str, Any], source: str, destination: str) -> str:
@@ -79,13 +86,15 @@ def record(changes: Iterable[Change]) -> None:
             file.write(text.encode())
 
 
-def take() -> list[Change]:
-    """Return the recorded changes, and forget them."""
-    if not _file().exists():
-        return []
-    lines = _file().read_text(encoding="utf-8").splitlines()
-    _file().unlink()
+def recorded() -> list[Change]:
+    """Return the changes since `begin`."""
+    lines = _file().read_text(encoding="utf-8").splitlines() if _file().exists() else []
     return [Change(*json.loads(line)) for line in lines]
+
+
+def begin() -> None:
+    """Forget the changes of an earlier playbook of the same run."""
+    _file().unlink(missing_ok=True)
 
 
 def summary(changes: Iterable[Change], check_mode: bool, missing: Sequence[str] = ()) -> list[str]:
@@ -95,7 +104,7 @@ def summary(changes: Iterable[Change], check_mode: bool, missing: Sequence[str] 
         texts.setdefault((change.subject, change.host), {})[change.text] = None
     hosts: dict[tuple[str, str], list[str]] = {}
     for (subject, host), found in texts.items():
-        hosts.setdefault((subject, "; ".join(_shortened(list(found), _MAX_CHANGES))), []).append(host)
+        hosts.setdefault((subject, _line(list(found), _MAX_CHANGES if subject else _MAX_HOST_CHANGES)), []).append(host)
     lines = [
         f"{' on '.join(filter(None, [subject, ', '.join(sorted(names))]))}: {text}"
         for (subject, text), names in hosts.items()
@@ -104,6 +113,13 @@ def summary(changes: Iterable[Change], check_mode: bool, missing: Sequence[str] 
     head = ["Check mode. A real run would make these changes:"] if check_mode and hosts else []
     tail = [f"Incomplete on {', '.join(missing)}: failed or unreachable, see above."] if missing else []
     return [*head, *lines, *tail]
+
+
+def _line(texts: list[str], limit: int) -> str:
+    """Return the changes of an object. Those of a new one are implied, except for the address of a VM."""
+    if texts[0].startswith("define "):
+        texts = [texts[0], *(text for text in texts if text.startswith(("on ", "failed")))]
+    return "; ".join(_shortened(texts, limit))
 
 
 def _shortened(items: list[str], limit: int) -> list[str]:

@@ -77,6 +77,11 @@ def _sources(entry: Entry) -> list[str]:
     return [option for option in _SOURCES if entry.get(option)]
 
 
+def with_osinfo(catalog: Catalog, images: Sequence[Entry]) -> Catalog:
+    """Return a catalog that also has the images of kvm_image_info. Its own entries take precedence."""
+    return {**{image["name"]: {key: image[key] for key in ("url", "os", "description")} for image in images}, **catalog}
+
+
 def resolve_images(templates: Sequence[Entry], catalog: Catalog, pool: str) -> list[dict[str, Any]]:
     """Return the templates in the format of kvm_template, with the options of their images.
 

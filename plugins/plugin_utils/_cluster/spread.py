@@ -1,17 +1,16 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Distribute VMs over hosts: existing VMs stay on their host, and new VMs are placed on the host with the fewest VMs.
-
-This runs on the control node, without a connection to the hosts.
-"""
+"""Distribute VMs over hosts: existing VMs stay on their host, and new ones go to the host with the fewest VMs."""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
 from typing import Any
 
-from ...module_utils._core.dataclass import dataclass
 from ...module_utils._core.errors import ValidationError
 
 Vm = Mapping[str, Any]
@@ -27,18 +26,26 @@ class ClusterView:
     unreachable: Sequence[str]
     maintenance: Sequence[str]
 
-    @property
+    @cached_property
     def reachable(self) -> list[str]:
         return [host for host in self.hosts if host not in self.unreachable]
 
-    @property
+    @cached_property
     def in_service(self) -> list[str]:
         """Return the hosts on which VMs can be created."""
         return [host for host in self.reachable if host not in self.maintenance]
 
+    @cached_property
+    def _hosts_by_vm(self) -> dict[str, list[str]]:
+        hosts: dict[str, list[str]] = {}
+        for host, names in self.existing.items():
+            for name in set(names):
+                hosts.setdefault(name, []).append(host)
+        return hosts
+
     def hosts_with(self, name: str) -> list[str]:
         """Return the hosts that have a VM with this name."""
-        return [host for host, names in self.existing.items() if name in names]
+        return self._hosts_by_vm.get(name, [])
 
 
 def spread(
@@ -69,7 +76,10 @@ def spread(
         if not placement[name]:
             placement[name] = min(cluster.in_service, key=lambda host: counts[host])
             counts[placement[name]] += _weight(vm)
-    return {host: [_spec(vm) for vm in vms if placement[str(vm["name"])] == host] for host in cluster.reachable}
+    schedule: dict[str, list[dict[str, Any]]] = {host: [] for host in cluster.reachable}
+    for vm in vms:
+        schedule[placement[str(vm["name"])]].append(_spec(vm))
+    return schedule
 
 
 def _fixed_host(vm: Vm, cluster: ClusterView) -> str:
@@ -91,7 +101,7 @@ def _check(vms: Sequence[Vm], cluster: ClusterView) -> None:
     unnamed = [number for number, vm in enumerate(vms, 1) if not vm.get("name")]
     problems = [f"VM number {number} of the list has no name; set its name." for number in unnamed]
     names = [str(vm["name"]) for vm in vms if vm.get("name")]
-    duplicates = dict.fromkeys(name for name in names if names.count(name) > 1)
+    duplicates = [name for name, count in Counter(names).items() if count > 1]
     problems += [f"VM '{name}' is in the list more than once; VM names must be unique." for name in duplicates]
     if vms and not cluster.reachable:
         problems.append("All hosts are unreachable, so VMs cannot be placed; bring one back, or use other hosts.")

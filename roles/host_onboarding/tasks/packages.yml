@@ -1,19 +1,14 @@
 ---
 - name: Show the packages to install
   ansible.builtin.debug:
-    msg: >-
-      install {{ __host_onboarding_facts.missing_packages | join(', ') }}{{
-      '. Check mode cannot show the changes that follow the installation of libvirt.' if __host_onboarding_is_bare else '' }}
+    msg: install {{ __host_onboarding_facts.missing_packages | join(', ') }}
   changed_when: true
   when: ansible_check_mode
-
-- name: Skip the tasks that need libvirt
-  ansible.builtin.set_fact:
-    host_onboarding_result_bare: true
-  when: ansible_check_mode and __host_onboarding_is_bare
+  tags: [packages]
 
 - name: Install the packages
   when: not ansible_check_mode
+  tags: [packages]
   environment:
     DEBIAN_FRONTEND: noninteractive
     # Ubuntu would restart services, such as libvirt-guests.

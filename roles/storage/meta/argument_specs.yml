@@ -18,6 +18,7 @@ argument_specs:
           - C(read_only) - the hosts do not write to the shared pool. Only the names of its volumes are compared.
           - C(role) - purpose of the pool, one of C(images), C(templates), C(iso), and C(backup). If several pools have the same role, the
             first one is used. Roles are not stored on the hosts.
+          - Inventory variable C(kvm_pools).
         type: list
         elements: dict
         default: []
@@ -26,7 +27,9 @@ argument_specs:
         type: list
         elements: str
       storage_check:
-        description: Compare shared pools between the hosts.
+        description:
+          - Compare shared pools between the hosts.
+          - Inventory variable C(kvm_check_storage).
         type: bool
         default: true
       storage_check_timeout:
@@ -39,8 +42,11 @@ argument_specs:
             of its disks open for writing.
           - The pool must be shared and writable, have a target, and be of type C(dir), C(fs), or C(netfs).
           - VMs that were started before have no lock until they are migrated or started again.
+          - Inventory variable C(kvm_lock_pool).
         type: str
         default: ""
       storage_uri:
-        description: libvirt URI on each host. The default is C(qemu:///system).
+        description:
+          - libvirt URI on each host. The default is C(qemu:///system).
+          - Inventory variable C(kvm_uri).
         type: str

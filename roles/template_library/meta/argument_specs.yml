@@ -15,11 +15,20 @@ argument_specs:
           - Instead of C(url), C(src), or C(path), set C(image) to the name of an image in a catalog. Options of the template take precedence
             over those in the catalog.
           - Templates without C(pool) are stored in the first pool with the role C(templates), or in the pool C(default).
+          - Inventory variable C(kvm_templates).
         type: list
         elements: dict
         default: []
+      template_library_only:
+        description:
+          - Names or patterns of the entries to manage, as a list or as text with commas. The default is all entries.
+          - Inventory variable C(kvm_only_templates).
+        type: raw
+        default: []
       template_library_pools:
-        description: List of the cluster's storage pools, in the format of the role P(kvmops.datacenter.storage#role).
+        description:
+          - List of the cluster's storage pools, in the format of the role P(kvmops.datacenter.storage#role).
+          - Inventory variable C(kvm_pools).
         type: list
         elements: dict
         default: []
@@ -28,6 +37,7 @@ argument_specs:
           - Directories of the control node with image catalogs, in the format of the lookup
             P(kvmops.datacenter.image_catalog#lookup). They take precedence over the catalog of the role.
           - Images that are in no catalog are looked up in the osinfo-db of the host.
+          - Inventory variable C(kvm_image_catalog).
         type: list
         elements: path
         default: []
@@ -44,9 +54,13 @@ argument_specs:
         type: dict
         default: {}
       template_library_trash_days:
-        description: Days that deleted images stay in the trash of their pool. V(0) deletes them at once.
+        description:
+          - Days that deleted images stay in the trash of their pool. V(0) deletes them at once.
+          - Inventory variable C(kvm_trash_days).
         type: int
         default: 3
       template_library_uri:
-        description: libvirt URI on each host. The default is C(qemu:///system).
+        description:
+          - libvirt URI on each host. The default is C(qemu:///system).
+          - Inventory variable C(kvm_uri).
         type: str

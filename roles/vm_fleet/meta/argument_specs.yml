@@ -11,25 +11,36 @@ argument_specs:
       - KVM Ops
     options:
       vm_fleet_name:
-        description: Name of the fleet. It is stored in the metadata of each VM, and the inventory plugin creates a group for it.
+        description:
+          - Name of the fleet. It is stored in the metadata of each VM, and the inventory plugin creates a group for it.
+          - Inventory variable C(kvm_fleet_name).
         type: str
       vm_fleet_defaults:
         description:
           - Default options for all VMs, with the options of M(kvmops.datacenter.kvm_vm).
           - Invalid options are rejected on all hosts before any VM is changed.
+          - Inventory variable C(kvm_vm_defaults).
         type: dict
         default: {}
       vm_fleet_vms:
         description:
           - List of VMs, with the options of M(kvmops.datacenter.kvm_vm). Set C(host) to create a VM on a certain host.
           - Invalid options are rejected on all hosts before any VM is changed.
+          - Inventory variable C(kvm_vms).
         type: list
         elements: dict
+        default: []
+      vm_fleet_select:
+        description:
+          - Only manage these of the listed VMs, such as V(web01), V(web*), V(tag_web), or V(on_h1). No VM is purged then.
+          - Inventory variable C(kvm_select).
+        type: raw
         default: []
       vm_fleet_vm_pools:
         description:
           - Pools of equal VMs, each with C(name), C(size), and the options of M(kvmops.datacenter.kvm_vm) for its VMs.
           - Further options are C(prestarted), C(max_per_user), and C(stateful), see P(kvmops.datacenter.pool_vms#filter).
+          - Inventory variable C(kvm_vm_pools).
         type: list
         elements: dict
         default: []
@@ -53,12 +64,14 @@ argument_specs:
           - Number of VMs to restart at the same time, or a percentage such as C(25%), if a change requires a restart.
           - Each batch must be healthy before the next one. If a VM fails, the run stops.
           - With C(0), VMs are only restarted if C(apply) in their options says so.
+          - Inventory variable C(kvm_batch_size).
         type: str
         default: '0'
       vm_fleet_surge:
         description:
           - Number of temporary VMs that replace the VMs being restarted in batches. They are copies of the first of these VMs, with new disks,
             and are deleted at the end.
+          - Inventory variable C(kvm_surge).
         type: int
         default: 0
       vm_fleet_purge:
@@ -66,10 +79,13 @@ argument_specs:
           - Delete VMs of the fleet C(vm_fleet_name) that are not in C(vm_fleet_vms) from the hosts of this run. Their disks are kept unless
             C(vm_fleet_defaults) contains C(remove_disks).
           - Requires C(vm_fleet_name). VMs of other fleets, templates, pools, and networks are not deleted.
+          - Inventory variable C(kvm_purge).
         type: bool
         default: false
       vm_fleet_purge_all:
-        description: Allow a purge to delete all VMs of the fleet on the hosts of this run, for example with an empty list.
+        description:
+          - Allow a purge to delete all VMs of the fleet on the hosts of this run, for example with an empty list.
+          - Inventory variable C(kvm_purge_all).
         type: bool
         default: false
       vm_fleet_purge_limit:
@@ -77,16 +93,20 @@ argument_specs:
           - Maximum percentage of the fleet's VMs on the hosts of this run that a purge can delete. If it would delete more, the run fails
             before any VM is changed. One VM can always be deleted, unless it is the last one.
           - Ignored if C(vm_fleet_purge_all) is set.
+          - Inventory variable C(kvm_purge_limit).
         type: int
         default: 50
       vm_fleet_mac_range:
         description:
           - First and last MAC address for new NICs, such as V(52:54:00:10:00:00-52:54:00:10:ff:ff).
           - If empty, addresses begin with C(52:54:00).
+          - Inventory variable C(kvm_mac_range).
         type: str
         default: ''
       vm_fleet_parallel:
-        description: Number of VMs that are changed at the same time on each host.
+        description:
+          - Number of VMs that are changed at the same time on each host.
+          - Inventory variable C(kvm_parallel).
         type: int
         default: 4
       vm_fleet_hosts:
@@ -96,11 +116,15 @@ argument_specs:
         type: list
         elements: str
       vm_fleet_trash_days:
-        description: Days that deleted images stay in the trash of their pool. V(0) deletes them at once.
+        description:
+          - Days that deleted images stay in the trash of their pool. V(0) deletes them at once.
+          - Inventory variable C(kvm_trash_days).
         type: int
         default: 3
       vm_fleet_uri:
-        description: libvirt URI on each host. The default is C(qemu:///system).
+        description:
+          - libvirt URI on each host. The default is C(qemu:///system).
+          - Inventory variable C(kvm_uri).
         type: str
       vm_fleet_assume_present:
         description:

@@ -1,15 +1,26 @@
 ---
-- name: "{{ 'Plan the changes of all VMs' if __vm_fleet_turn == [] else 'Apply the changes of all VMs' }}"
-  kvmops.datacenter.kvm_fleet:
-    fleet: "{{ vm_fleet_name | default(omit) }}"
-    vms: "{{ __vm_fleet_specs if __vm_fleet_batch is undefined else __vm_fleet_specs | selectattr('name', 'in', __vm_fleet_batch) }}"
-    must_exist: "{{ __vm_fleet_existing_vms[inventory_hostname] }}"
-    defaults: "{{ __vm_fleet_defaults }}"
-    cluster_macs: "{{ __vm_fleet_cluster_macs }}"
-    parallel: "{{ vm_fleet_parallel }}"
-    assume_present: "{{ vm_fleet_assume_present or vm_fleet_planned | default({}) }}"
-    turn: "{{ omit if __vm_fleet_turn == 'all' else __vm_fleet_turn }}"
-    other_hosts: "{{ __vm_fleet_other_hosts or omit }}"
-    trash_days: "{{ vm_fleet_trash_days }}"
-    uri: "{{ vm_fleet_uri | default(omit) }}"
-  register: vm_fleet_result
+# All hosts plan before any host is changed, so invalid input changes nothing.
+- name: Plan the changes of all VMs
+  ansible.builtin.import_tasks: fleet.yml
+  any_errors_fatal: true
+  vars:
+    __vm_fleet_title: Plan the changes of all VMs
+    __vm_fleet_vms: "{{ __vm_fleet_part.vms }}"
+    __vm_fleet_turn: []
+
+- name: Order the changes of all hosts
+  kvmops.datacenter._plan:
+    planner: rollout.plan_rollout
+    results: {part: __vm_fleet_plan, preview: vm_fleet_result}
+    step: "{{ __kvm_step }}"
+  run_once: true
+  register: __vm_fleet_rollout
+
+- name: Change the VMs of all hosts, turn by turn
+  ansible.builtin.include_tasks: "{{ __vm_fleet_rollout_step.file }}"
+  loop: "{{ __vm_fleet_rollout.steps[inventory_hostname] }}"
+  loop_control:
+    loop_var: __vm_fleet_rollout_step
+    label: "{{ __vm_fleet_rollout_step.name }}"
+  vars:
+    __kvm_step: "{{ __vm_fleet_rollout_step }}"

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packages of module_utils only import themselves and the packages before them in `LAYERS`.
+"""Packages of module_utils only import themselves and the packages before them in docs/architecture.md.
 
 Ansible copies each imported file to the host, including imports for type checking and imports in functions.
 """
@@ -9,6 +9,7 @@ Ansible copies each imported file to the host, including imports for type checki
 from __future__ import annotations
 
 import ast
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -16,13 +17,10 @@ import pytest
 
 MODULE_UTILS = Path(__file__).parents[3] / "plugins" / "module_utils"
 
-LAYERS = (
-    *("_core", "_xml", "_libvirt", "_storage.image", "_storage.osinfo", "_xml.domain", "_storage.usage"),
-    *("_storage.media", "_template.library", "_storage.pool", "_storage.volume", "_network.virtual", "_vm.guest"),
-    *("_ha.vms", "_vm.lifecycle", "_template.publish", "_host.facts", "_system", "_ha.watchdog", "_host.trust"),
-    *("_host.setup", "_host.check", "_ha.cluster", "_network.security_group", "_network.host", "_vm.disk_move"),
-    *("_vm.migration", "_vm.snapshot", "_vm.trash", "_ha.drill"),
+_TABLE = (
+    (MODULE_UTILS.parents[1] / "docs" / "architecture.md").read_text().partition("### Layers")[2].partition("\n#")[0]
 )
+LAYERS = tuple(name.replace("/", ".") for name in re.findall(r"^\| `(_[\w/]+)` \|", _TABLE, re.MULTILINE))
 
 
 def layer_of(file: Path) -> str:
@@ -68,5 +66,5 @@ def test_only_modules_for_vms_and_templates_contain_the_schema_of_devices() -> N
     modules = {file.stem for file in MODULE_UTILS.parent.glob("modules/*.py") if schema in payload(file)}
     assert modules == {
         *("kvm_vm", "kvm_vm_info", "kvm_fleet", "kvm_migrate", "kvm_snapshot", "kvm_trash"),
-        *("kvm_template", "kvm_template_info"),
+        *("kvm_template", "kvm_template_info", "_host_state"),
     }

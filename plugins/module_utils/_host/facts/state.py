@@ -10,18 +10,16 @@ from collections.abc import Sequence
 from typing import Any, Callable
 
 from ..._core.errors import KvmError
-from ..._core.hypervisor import NO_SUPPORT, Hypervisor, libvirt_errors
-from ..._core.libs import libvirt
-from ..._core.units import KIB, MIB
+from ..._core.hypervisor import Hypervisor, libvirt_errors
 from ..._libvirt.domain_status import all_statuses
 from ..._libvirt.maintenance import read_maintenance
 from ..._network.virtual.state import network_facts, network_state
 from ..._storage.pool.state import pool_facts, pool_state
 from .capabilities import capabilities_facts, host_cpu, version_text
+from .capacity import hardware_facts
 from .certificate import certificate_days
 
 _STATES = ("running", "paused", "saved", "stopped")
-_ALL_CELLS = -1  # VIR_NODE_MEMORY_STATS_ALL_CELLS
 
 
 def read_host(host: Hypervisor) -> tuple[dict[str, Any], list[str]]:
@@ -31,7 +29,11 @@ def read_host(host: Hypervisor) -> tuple[dict[str, Any], list[str]]:
     """
     connection = host.connection
     with libvirt_errors(f"{host.uri}: read the status of the host"):
-        facts = {**_software(connection), **capabilities_facts(connection.getCapabilities()), **_hardware(connection)}
+        facts = {
+            **_software(connection),
+            **capabilities_facts(connection.getCapabilities()),
+            **hardware_facts(connection),
+        }
         facts.update(_vms(connection), maintenance=read_maintenance(host), certificate_days=certificate_days(host))
         facts["cpu"] = host_cpu(connection)
         pools, networks = connection.listAllStoragePools(), connection.listAllNetworks()
@@ -47,30 +49,6 @@ def _software(connection: Any) -> dict[str, Any]:
         "hypervisor_version": version_text(connection.getVersion()),
         "libvirt_version": version_text(connection.getLibVersion()),
     }
-
-
-def _hardware(connection: Any) -> dict[str, Any]:
-    """Return facts about CPUs and memory (virNodeGetInfo, virNodeGetMemoryStats)."""
-    _model, megabytes, cpus, mhz, cells, sockets, cores, threads = connection.getInfo()
-    stats = {name: amount * KIB for name, amount in _memory_stats(connection).items()}
-    reclaimable = [stats.get(name, 0) for name in ("buffers", "cached")]
-    return {
-        "cpus": cpus,
-        "cpu_mhz": mhz,
-        "cpu_topology": {"numa_cells": cells, "sockets": sockets, "cores": cores, "threads": threads},
-        "memory": stats.get("total", megabytes * MIB),
-        "memory_free": stats.get("free"),
-        "memory_available": stats["free"] + sum(reclaimable) if "free" in stats else None,
-    }
-
-
-def _memory_stats(connection: Any) -> dict[str, int]:
-    try:
-        return dict(connection.getMemoryStats(_ALL_CELLS))
-    except libvirt.libvirtError as error:
-        if error.get_error_code() != NO_SUPPORT:
-            raise
-        return {}
 
 
 def _vms(connection: Any) -> dict[str, Any]:

@@ -29,17 +29,23 @@ def read_current_facts(host: Hypervisor, name: str, brief: bool = False) -> dict
     return read_facts(status, read_domain(status) if status else None, name, brief=brief)
 
 
-def read_vms(host: Hypervisor, names: Sequence[str] | None, with_addresses: bool) -> list[dict[str, Any]]:
+def read_vms(
+    host: Hypervisor,
+    names: Sequence[str] | None,
+    with_addresses: bool,
+    brief: bool = False,
+    with_snapshots: bool = True,
+) -> list[dict[str, Any]]:
     """Return the facts of the given VMs, or of all VMs, sorted by name."""
     statuses = all_statuses(host.connection)
-    with_snapshots = {domain.name() for domain in host.connection.listAllDomains(_HAS_SNAPSHOT)}
+    snapshotted = {domain.name() for domain in host.connection.listAllDomains(_HAS_SNAPSHOT)}
     selected = set(statuses if names is None else names)
     facts = []
     for name in sorted(selected):
         with libvirt_errors(f"VM '{name}'"):
             status = statuses.get(name)
-            vm = read_facts(status, read_domain(status) if status else None, name, with_addresses)
-            if status and name in with_snapshots:
+            vm = read_facts(status, read_domain(status) if status else None, name, with_addresses, brief)
+            if status and with_snapshots and name in snapshotted:
                 from . import snapshots
 
                 vm["status"]["snapshots"] = list(snapshots.snapshot_facts(host, status.domain))

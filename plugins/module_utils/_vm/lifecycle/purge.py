@@ -10,6 +10,7 @@ from typing import Any
 
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
+from ..._core.purge import check_purge
 from ..._libvirt.domain_status import DomainStatus, all_statuses
 from .ha import is_in_cluster
 from .migrated import ignore_records
@@ -29,7 +30,7 @@ def specs_to_purge(host: Hypervisor, params: Mapping[str, Any]) -> list[VmSpec]:
     unlisted = _members(statuses, statuses.keys() - listed, params["fleet"])
     if unlisted and not params["purge_all"]:
         kept = _members(statuses, statuses.keys() & listed, params["fleet"])
-        _check_share(params["fleet"], unlisted, len(kept), params["purge_limit"])
+        check_purge(params["fleet"], unlisted, len(unlisted) + len(kept), params["purge_limit"], " on this host", "{}")
     remove_disks = bool((params["defaults"] or {}).get("remove_disks"))
     return [VmSpec(name, "absent", remove_disks=remove_disks) for name in unlisted]
 
@@ -65,18 +66,3 @@ def _fleet_of(status: DomainStatus) -> str | None:
     """Return the fleet of a VM, or None if it has none or no longer exists."""
     state = lookup_or_none(lambda _name: read_domain(status), status.domain.name(), NO_DOMAIN)
     return state.fleet if state else None
-
-
-def _check_share(fleet: str, unlisted: Sequence[str], kept: int, limit: int) -> None:
-    """Raise ValidationError if a purge would delete all VMs, or several VMs and more than `limit` percent."""
-    names, count = ", ".join(unlisted), len(unlisted) + kept
-    if not kept:
-        raise ValidationError(
-            f"Fleet '{fleet}': purge would delete all of its VMs on this host ({names}); list the VMs to keep, or set "
-            "'purge_all: true'."
-        )
-    if len(unlisted) > 1 and len(unlisted) * 100 > limit * count:
-        raise ValidationError(
-            f"Fleet '{fleet}': purge would delete {len(unlisted)} of its {count} VMs on this host ({names}), more than "
-            f"{limit} %; list the VMs to keep, or increase purge_limit."
-        )

@@ -1,0 +1,4 @@
+---
+- name: End the play for this host
+  ansible.builtin.meta: end_host
+  tags: [always]

@@ -1,0 +1,3 @@
+---
+# The step of a host that has nothing to do. An empty loop would be shown as skipped.
+[]

@@ -1,0 +1,207 @@
+---
+# The variables that only playbooks use, in the format of an argument spec, by section of docs/inventory.md.
+# After a change, run: python -m tools.index
+onboarding:
+  kvm_manage_hosts:
+    description: Install and configure the hosts. Set it to `false` if they are set up by other means.
+    type: bool
+    default: true
+  kvm_ca_directory:
+    description: Directory of the certificate authority on that machine. Each cluster has a subdirectory.
+    type: str
+    default: ~/.local/share/kvmops/ca
+  kvm_retire_host:
+    description: 'Playbook `retire`: the host to remove from its cluster.'
+    type: str
+  kvm_retire_unreachable:
+    description: 'Playbook `retire`: do not connect to this host, because it has failed.'
+    type: bool
+    default: false
+
+high_availability:
+  kvm_ha:
+    description: Join the hosts of the group `kvm_cluster` into a [cluster](ha-cluster.md). This needs `kvm_lock_pool`.
+    type: bool
+    default: false
+
+templates:
+  kvm_peer_uri:
+    description: 'Host variable: libvirt URI under which the other hosts of the cluster reach this host, such as `qemu+ssh://root@10.0.1.11/system`.
+      If the first host of a cluster has it, only that host downloads templates for local pools, and the other hosts copy them from there. The
+      hosts need SSH access to each other, as created by the playbook `onboard`.'
+    type: str
+
+vms:
+  kvm_fleet_name:
+    description: Name of the fleet. It is stored in the metadata of each VM. The default is the name of the cluster.
+    type: str
+  kvm_trash_days:
+    description: Days that deleted VMs, disks, and templates stay in the [trash](never-deleted.md#the-trash). `0` deletes them at once.
+    type: int
+    default: 3
+  kvm_undelete_force:
+    description: 'Playbook `undelete`: also restore VMs with missing or changed disks.'
+    type: bool
+    default: false
+
+guests:
+  kvm_wait_for:
+    description: 'Condition of the playbook `wait`: `ip`, `agent`, or `ssh`. It applies to the running VMs in `kvm_select` or `kvm_vms` that have
+      a network interface.'
+    type: str
+    default: ssh
+  kvm_wait_timeout:
+    description: Maximum time in seconds to wait for a guest.
+    type: int
+    default: 300
+  kvm_guest_roles:
+    description: 'Variable of [guests](#vms-as-inventory-hosts): list of roles that the playbook `configure` applies.'
+    type: list
+
+selection:
+  kvm_select:
+    description: The VMs of a run.
+    type: raw
+  kvm_only_guests:
+    description: Earlier name of `kvm_select` for the playbook `configure`.
+    type: raw
+  kvm_migrate_vms:
+    description: Earlier name of `kvm_select` for the playbook `migrate`.
+    type: raw
+  kvm_power_vms:
+    description: Earlier name of `kvm_select` for the playbook `power`.
+    type: raw
+  kvm_snapshot_vms:
+    description: Earlier name of `kvm_select` for the playbook `snapshot`.
+    type: raw
+  kvm_only_hosts:
+    description: Hosts for the playbook `report`.
+    type: raw
+
+power:
+  kvm_power_state:
+    description: '`running`, `stopped`, or `restarted`.'
+    type: str
+    choices:
+      - running
+      - stopped
+      - restarted
+  kvm_power_include_hosts:
+    description: Also [shut down or reboot](maintenance.md#shut-down-and-restart-hosts) the hosts in `kvm_select`.
+    type: bool
+    default: false
+
+drill:
+  kvm_drill_windows:
+    description: 'Maintenance windows in the time of the hosts: `02:00-04:00`, `Sat 22:00-02:00`, or `2027-01-30 08:00-12:00`.'
+    type: list
+  kvm_drill_force:
+    description: Also run outside the windows.
+    type: bool
+    default: false
+  kvm_drill_failure:
+    description: '`qemu`, `libvirtd`, `power`, or `link`.'
+    type: str
+  kvm_drill_vm:
+    description: VM whose QEMU process is killed.
+    type: str
+  kvm_drill_host:
+    description: Host that fails, as `pcs status` names it.
+    type: str
+  kvm_drill_interfaces:
+    description: Interfaces of this host that fail. Each must have an IP address.
+    type: list
+  kvm_drill_duration:
+    description: Seconds for which the interfaces fail.
+    type: int
+    default: 60
+  kvm_drill_timeout:
+    description: Maximum time in seconds for the recovery, including the boot of a fenced host.
+    type: int
+    default: 900
+  kvm_drill_report:
+    description: Path of the report on the control node. The output also has the report. The default is a file with the time in its name, in the
+      current directory.
+    type: str
+
+desktops:
+  kvm_assign_pool:
+    description: Pool from which the playbook `assign` gives VMs to users.
+    type: str
+  kvm_assign_users:
+    description: Names of the users, as a list or as text with commas.
+    type: raw
+  kvm_assign_number:
+    description: Number of VMs of each user. `0` takes them back.
+    type: int
+    default: 1
+
+snapshots:
+  kvm_snapshot_state:
+    description: '`present`, `reverted`, or `absent`. If not set, the snapshots are listed.'
+    type: str
+  kvm_snapshot_name:
+    description: Name of the snapshot.
+    type: str
+  kvm_snapshot_series:
+    description: Series of snapshots that are named after their time.
+    type: str
+  kvm_snapshot_keep:
+    description: Number of the newest snapshots of the series to keep.
+    type: int
+  kvm_snapshot_older_than:
+    description: Minimum age of the snapshots of the series that are deleted, such as `30d`.
+    type: str
+  kvm_snapshot_memory:
+    description: Include the memory of running VMs.
+    type: bool
+    default: false
+  kvm_snapshot_quiesce:
+    description: Freeze the guests, so that all snapshots are from the same point in time.
+    type: bool
+    default: false
+  kvm_snapshot_thaw_after:
+    description: Time in seconds after which a host thaws its guests in any case.
+    type: int
+    default: 30
+
+awx:
+  kvm_awx_project_url:
+    description: URL of the Git repository with your inventory.
+    type: str
+    required: true
+  kvm_awx_image:
+    description: Image of the execution environment.
+    type: str
+    required: true
+  kvm_awx_ssh_key_file:
+    description: Private SSH key for hosts and guests, without a passphrase. The file can be encrypted with Ansible Vault.
+    type: str
+    required: true
+  kvm_awx_inventory_path:
+    description: Directory of the inventory in the repository.
+    type: str
+    default: inventory
+  kvm_awx_organization:
+    description: Existing organization for all objects.
+    type: str
+    default: Default
+  kvm_awx_name:
+    description: First word of the names of the objects. It must be unique for each datacenter in AWX.
+    type: str
+    default: kvm
+  kvm_awx_project_credential:
+    description: Name of an existing credential for the repository.
+    type: str
+  kvm_awx_credentials:
+    description: Names of existing credentials to add to all job templates, such as a Vault password.
+    type: list
+
+clusters:
+  kvm_cluster:
+    description: Inventory group of the hosts that share the VMs.
+    type: str
+    default: kvm_hosts
+  kvm_uri:
+    description: libvirt URI on each host. The default is `qemu:///system`.
+    type: str

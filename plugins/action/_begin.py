@@ -1,0 +1,51 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Action plugin of _begin, the first task of each playbook. Older versions of ansible-core must be able to load it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+
+OLDEST = (2, 18)
+
+
+class ActionModule(ActionBase):
+    _requires_connection = False
+
+    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
+        """Check the control node and the variables, and return the planners whose role is `used`."""
+        super().run(tmp, task_vars)
+        # Ansible only warns about requires_ansible of meta/runtime.yml.
+        version = task_vars["ansible_version"]
+        if (version["major"], version["minor"]) < OLDEST:
+            message = (
+                f"ansible-core {version['full']}: kvmops.datacenter needs {OLDEST[0]}.{OLDEST[1]} or newer; upgrade "
+                "ansible-core on the control node. In AWX, select an execution environment that you have built as in "
+                "docs/awx.md."
+            )
+            return {"failed": True, "msg": message}
+        from ..module_utils._core.errors import KvmError
+        from ..plugin_utils import _summary
+        from ..plugin_utils._cluster.plan import refuse
+        from ..plugin_utils._play.hosts import Play, planner_module
+        from ..plugin_utils._play.results import failure
+
+        _summary.begin()
+        play = Play(self._task, self._templar, task_vars)
+        modules = {name: planner_module(name) for name in self._task.args.get("planners", ())}
+        try:
+            hosts = {
+                name: [host for host in play.batch if play.is_enabled(host, module)] for name, module in modules.items()
+            }
+            refuse(problem for name, module in modules.items() for problem in play.problems(hosts[name], module))
+        except KvmError as error:
+            return failure(error)
+        used = [
+            name
+            for name, module in modules.items()
+            if any(getattr(module, "is_used", bool)(play.settings(host, module)) for host in hosts[name])
+        ]
+        return {"changed": False, "used": used}

@@ -1,0 +1,79 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Action plugin of _plan. It calls a planner for each cluster, and turns its steps into files to include."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+
+from ..module_utils._core.errors import KvmError
+from ..plugin_utils import _summary
+from ..plugin_utils._action import Result
+from ..plugin_utils._cluster.picture import Cluster
+from ..plugin_utils._cluster.plan import Plan, Step, refuse
+from ..plugin_utils._play.declarations import ROOT
+from ..plugin_utils._play.hosts import Play, planner_module, role_of
+from ..plugin_utils._play.results import failure, with_variables
+
+# Steps that all roles and playbooks have.
+_SHARED = ROOT / "playbooks" / "tasks" / "steps"
+
+
+class ActionModule(ActionBase):
+    _requires_connection = False
+
+    def run(self, tmp: Any = None, task_vars: Any = None) -> Result:
+        """Return the `steps` and the part of each host."""
+        super().run(tmp, task_vars)
+        try:
+            plans = self._plans(task_vars)
+        except KvmError as error:
+            return failure(error)
+        unchanged = [{"name": "nothing to do", "file": str(_SHARED / "nothing.yml")}]
+        steps = dict.fromkeys(task_vars["ansible_play_batch"], unchanged)
+        result: Result = {"changed": False, "steps": steps, "hosts": {}}
+        variables: dict[str, dict[str, Any]] = {}
+        for cluster, plan in plans:
+            steps.update(dict.fromkeys(cluster.hosts, list(self._items(cluster, plan)) or unchanged))
+            result["hosts"].update(plan.parts)
+            for name, value in plan.variables.items():
+                variables.setdefault(name, {}).update(value)
+            if _summary.ENABLED in task_vars:
+                _summary.record(_summary.Change("", host, text) for host, text in plan.changes)
+        return with_variables(self, result, variables)
+
+    def _plans(self, task_vars: Any) -> list[tuple[Cluster, Plan]]:
+        """Plan all clusters. In a step, only the cluster of that step is planned."""
+        arguments, play = self._task.args, Play(self._task, self._templar, task_vars)
+        name, _dot, function = arguments["planner"].partition(".")
+        module, step = planner_module(name), arguments.get("step") or {}
+        read = arguments.get("read") or f"__{role_of(module)}_read"
+        clusters = play.clusters(module, read, arguments.get("results") or {}, step)
+        if step:
+            clusters = [cluster for cluster in clusters if play.host in cluster.members]
+        else:
+            hosts = [host for cluster in clusters for host in cluster.hosts.values()]
+            refuse(play.problems([host.name for host in hosts], module))
+            refuse(host.facts.get("invalid", "") for host in hosts)
+        return [(cluster, getattr(module, function)(cluster)) for cluster in clusters]
+
+    def _items(self, cluster: Cluster, plan: Plan) -> Iterator[dict[str, Any]]:
+        """Yield the items of the loop that includes the steps.
+
+        All hosts of a cluster get the same items, because Ansible would change the order of different ones. Items of
+        different clusters differ, so that `run_once` in a step means once for each cluster.
+        """
+        directory = Path(self._task.get_path().rpartition(":")[0]).parent
+        for step in [*([Step("notes", lines=plan.notes)] if plan.notes else []), *plan.steps]:
+            hosts = step.get("hosts", cluster.hosts)
+            files = (folder / f"{step['name']}.yml" for folder in (directory, _SHARED))
+            item = {**step, "cluster": cluster.first.name, "file": str(next(filter(Path.is_file, files)))}
+            if len(hosts) == len(cluster.hosts):
+                yield item
+            elif hosts:
+                yield {**item, "file": str(_SHARED / "some_hosts.yml"), "own_file": item["file"]}

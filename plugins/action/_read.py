@@ -1,0 +1,92 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Action plugin of _read. It gives the reader of a planner access to its host."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+
+from ..module_utils._core.errors import KvmError, ValidationError
+from ..plugin_utils._action import Result
+from ..plugin_utils._cluster.picture import Facts
+from ..plugin_utils._play.hosts import Play, planner_module
+from ..plugin_utils._play.results import failure, with_variables
+
+
+class _Host:
+    """The `Reader` of plugin_utils/_cluster/plan.py."""
+
+    def __init__(self, action: ActionModule, task_vars: Any, settings: Facts, active: list[str]) -> None:
+        self._action, self._variables = action, task_vars
+        self.name: str = task_vars["inventory_hostname"]
+        self.settings, self.active = settings, active
+        self.values: Facts = action._task.args.get("values") or {}
+        # What Ansible must get from the results of the modules, such as the discovered interpreter.
+        self.passed: Result = {}
+
+    def variables_of(self, host: str) -> Facts:
+        variables: Facts = self._variables["hostvars"][host]
+        return variables
+
+    def preview(self, module: str, **arguments: Any) -> Facts:
+        uri = self.settings["uri"] or self._action._task.args.get("uri")
+        given = {name: value for name, value in {**arguments, "uri": uri}.items() if value is not None}
+        result = self._action.run_module(f"kvmops.datacenter.{module}", given, self._variables)
+        result.pop("invocation", None)
+        self.passed.setdefault("ansible_facts", {}).update(result.pop("ansible_facts", {}))
+        messages = {key: result.pop(key, ()) for key in ("warnings", "deprecations")}
+        # Otherwise, the real task shows them. Those of check mode would be wrong there.
+        for key in () if result.get("changed") else filter(messages.get, messages):
+            self.passed.setdefault(key, []).extend(messages[key])
+        return result
+
+    def require(self, module: str, **arguments: Any) -> Facts:
+        result = self.preview(module, **arguments)
+        if result.get("failed"):
+            raise KvmError(str(result.get("msg")))
+        return result
+
+
+class ActionModule(ActionBase):
+    def run(self, tmp: Any = None, task_vars: Any = None) -> Result:
+        """Call the reader. Invalid variables are no failure here: the planner reports them once for all hosts."""
+        super().run(tmp, task_vars)
+        name, _dot, function = self._task.args["reader"].partition(".")
+        module, play = planner_module(name), Play(self._task, self._templar, task_vars)
+        result: Result = {"changed": False, "task": self._task._uuid, "enabled": False}
+        try:
+            play.check_together(module)
+        except KvmError as error:
+            return failure(error)
+        try:
+            if not play.is_enabled(play.host, module):
+                return result
+            active = [host for host in play.members(play.host, module) if host in play.active]
+            host = _Host(self, task_vars, play.settings(play.host, module), active)
+            facts = getattr(module, function)(host)
+        except ValidationError as error:
+            return {**result, "enabled": True, "invalid": str(error)}
+        except KvmError as error:
+            return failure(error)
+        variables = facts.pop("variables", {})
+        passed = {key: value for key, value in host.passed.items() if value}
+        return with_variables(self, {**result, "enabled": True, **facts, **passed}, variables)
+
+    def run_module(self, name: str, arguments: dict[str, Any], task_vars: Any) -> Result:
+        """Run a module in check mode, with its action plugin."""
+        task, loader = self._task.copy(), self._shared_loader_obj.action_loader
+        task.action, task.args, task.check_mode, task.diff = name, arguments, True, False
+        action = loader.get(
+            name if loader.has_plugin(name) else "ansible.builtin.normal",
+            task=task,
+            connection=self._connection,
+            play_context=self._play_context,
+            loader=self._loader,
+            templar=self._templar,
+            shared_loader_obj=self._shared_loader_obj,
+        )
+        action.is_preview = True
+        return dict(action.run(task_vars=task_vars))

@@ -1,0 +1,63 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The part of one host in the picture of its cluster."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+from typing import Any
+
+from ..._core.errors import KvmError
+from ..._core.hypervisor import Hypervisor, libvirt_errors
+from ..._ha.vms.member import read_member
+from ..._libvirt.maintenance import read_maintenance
+from ..._storage.usage.in_use import image_use
+from ..._vm.lifecycle.facts import read_vms
+from .capacity import hardware_facts
+
+PARTS = ("addresses", "capacity", "ha", "images", "snapshots")
+_VM_KEYS = ("name", "state", "uuid", "vcpus", "memory", "template", "fleet", "project", "owner", "tags", "metadata")
+
+
+def host_state(host: Hypervisor, parts: Collection[str]) -> dict[str, Any]:
+    """Return the VMs and the maintenance state of a host, and the requested `PARTS`."""
+    vms = read_vms(host, None, "addresses" in parts, brief=True, with_snapshots="snapshots" in parts)
+    state = {"vms": [_summary(vm) for vm in vms if vm["state"] != "absent"], "maintenance": read_maintenance(host)}
+    with libvirt_errors(f"{host.uri}: read the status of the host"):
+        capacity = {"capacity": hardware_facts(host.connection)} if "capacity" in parts else {}
+    images = {"images_in_use": image_use(host).shared_images()} if "images" in parts else {}
+    return {**state, **capacity, **images, **({"ha": _ha(host)} if "ha" in parts else {})}
+
+
+def _summary(vm: dict[str, Any]) -> dict[str, Any]:
+    """Return only what planners need, because the control node has this for all VMs of all hosts."""
+    nics = [{key: nic[key] for key in ("mac", "network") if key in nic} for nic in vm["nics"]]
+    status = vm["status"]
+    return {
+        **{key: vm.get(key) for key in _VM_KEYS},
+        "nics": nics,
+        "ip": status["ip"],
+        "snapshots": status.get("snapshots", []),
+    }
+
+
+def _ha(host: Hypervisor) -> dict[str, Any]:
+    """Return the cluster of a host with its votes. If Pacemaker does not answer, only `node` and `error` are set."""
+    member = read_member(host)
+    if member is None:
+        return {}
+    from ..._ha.vms.state import cluster_facts
+
+    try:
+        facts = cluster_facts(host, member)
+    except KvmError as error:
+        return {"node": member.node, "error": str(error)}
+    return {**facts, **parse_votes(host.run_unchecked(["corosync-quorumtool", "-s"])[1])}
+
+
+def parse_votes(text: str) -> dict[str, int]:
+    """Return the current and the needed number of votes in the output of corosync-quorumtool."""
+    values = dict(re.findall(r"^(Total votes|Quorum):\s+(\d+)", text, re.MULTILINE))
+    return {"votes": int(values.get("Total votes", 0)), "needed_votes": int(values.get("Quorum", 0))}

@@ -1,0 +1,36 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: _begin
+short_description: Begin a playbook (internal)
+version_added: 1.0.0
+author:
+  - KVM Ops (@kvmops)
+description:
+  - Only the roles and playbooks of this collection use this. It can change in any release.
+  - Checks the version of ansible-core, and starts an empty summary.
+options:
+  planners:
+    description: Files of C(plugin_utils/_cluster). The variables of their roles are checked for all hosts.
+    type: list
+    elements: str
+    default: []
+"""
+
+EXAMPLES = r"""
+- name: Check the inventory
+  kvmops.datacenter._begin:
+    planners: [storage, fleet]
+  run_once: true
+"""
+
+RETURN = r"""
+used:
+  description: The O(planners) whose role has something to manage.
+  returned: success
+  type: list
+  elements: str
+"""

@@ -1,0 +1,53 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: _host_state
+short_description: Get the part of a host in the picture of its cluster (internal)
+version_added: 1.0.0
+author:
+  - KVM Ops (@kvmops)
+description:
+  - Only the roles and playbooks of this collection use this. It can change in any release.
+  - Returns a summary of each VM, and the maintenance state.
+options:
+  parts:
+    description: What to return in addition.
+    type: list
+    elements: str
+    choices: [addresses, capacity, ha, images, snapshots]
+    default: []
+extends_documentation_fragment:
+  - kvmops.datacenter.kvm.connection
+  - kvmops.datacenter.kvm.info_attributes
+"""
+
+EXAMPLES = r"""
+- name: Read the VMs and the quorum
+  kvmops.datacenter._host_state:
+    parts: [ha]
+"""
+
+RETURN = r"""
+state:
+  description: C(vms), C(maintenance), and the requested parts.
+  returned: success
+  type: dict
+"""
+
+from ..module_utils._core.hypervisor import connect
+from ..module_utils._core.module import KvmModule, connection_options, module_result
+from ..module_utils._host.facts.picture import PARTS, host_state
+
+
+def main() -> None:
+    parts = {"type": "list", "elements": "str", "choices": list(PARTS), "default": []}
+    module = KvmModule(argument_spec={"parts": parts, **connection_options()}, supports_check_mode=True)
+    with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
+        report({"state": host_state(host, module.params["parts"])})
+
+
+if __name__ == "__main__":
+    main()

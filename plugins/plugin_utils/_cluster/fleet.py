@@ -1,0 +1,168 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Role vm_fleet: which VM is managed on which host, which ones are skipped, and which ones are purged."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from ...module_utils._core.errors import ValidationError
+from ...module_utils._core.purge import check_purge
+from .._vm_pools import pool_vms
+from .macs import mac_usage
+from .picture import Cluster, Facts, Host, words_of
+from .plan import Plan, Reader, Step, read_state
+from .references import references
+from .selection import Located, Selector
+from .spread import spread
+from .surge import delete_temporary
+
+ROLE = "vm_fleet"
+_OPTIONS = "vm_fleet_{0} (kvm_{0} for the playbooks)"
+
+
+def check(settings: Facts) -> Iterator[str]:
+    """Yield the problems of the variables."""
+    if not 0 <= settings["purge_limit"] <= 100:
+        yield f"vm_fleet_purge_limit {settings['purge_limit']} is out of range. Set it to 0 to 100 percent."
+    if settings["purge"] and not settings["name"]:
+        yield (
+            "vm_fleet_purge requires vm_fleet_name, and kvm_purge requires kvm_fleet_name and kvm_vms, because a purge "
+            "deletes the VMs of that fleet that are not listed. Set them, or do not purge."
+        )
+    if not settings["batch_size"].removesuffix("%").strip().isdecimal() and settings["batch_size"]:
+        yield f"vm_fleet_batch_size '{settings['batch_size']}' is invalid. Set a number, or a percentage such as 25%."
+
+
+def read(host: Reader) -> dict[str, Any]:
+    """Read the VMs of a host, and the shared images that they use."""
+    return read_state(host, "images")
+
+
+def plan_fleet(cluster: Cluster) -> Plan:
+    """Return the VMs of each host, and what kvm_fleet must know about the other hosts."""
+    existing = {name: [vm["name"] for vm in host.vms] for name, host in cluster.hosts.items()}
+    checks = [Step("check"), delete_temporary(cluster.hosts.values(), {})]
+    plan, listed = Plan(checks if cluster.check_mode else [Step("converge")]), []
+    assigned: dict[str, list[dict[str, Any]]] = {}
+    for hosts in _groups(cluster):
+        settings = hosts[0].settings
+        vms = _listed_vms(cluster, settings)
+        listed += vms
+        managed, notes = _without_skipped(cluster, _selected(cluster, vms, settings))
+        plan.notes += notes
+        closed = [host.name for host in cluster.hosts.values() if host.in_maintenance]
+        schedule, entries = spread(managed, list(cluster.hosts), existing, (), closed), references(managed, settings)
+        assigned |= {host.name: [entries[str(vm["name"])] for vm in schedule[host.name]] for host in hosts}
+    purged = _purged(cluster, listed)
+    macs = mac_usage({name: host.vms for name, host in cluster.hosts.items()}, listed)
+    plan.notes += macs["collisions"]
+    # As text, because Ansible would convert each entry for each host. Modules accept JSON for a dictionary.
+    owners, positions = json.dumps(macs["owners"]), {name: n for n, name in enumerate(sorted(cluster.members))}
+    for name, host in cluster.hosts.items():
+        plan.parts[name] = {
+            "vms": [*assigned[name], *({"name": vm, "options": {"state": "absent"}} for vm in purged[name])],
+            "existing": existing[name],
+            "defaults": {"mac_range": host.settings["mac_range"], **({"apply": "restart"} if in_batches(host) else {})},
+            "cluster_macs": {"owners": owners, "hosts": len(positions), "position": positions[name]},
+            "other_hosts": json.dumps(cluster.other_images(name)) if len(cluster.members) > 1 else "",
+        }
+    placement = {name: [vm["name"] for vm in assigned[name]] for name in cluster.hosts}
+    plan.variables["vm_fleet_placement"] = placement
+    # The hosts of a play get the same result of the planner, but each cluster has its own placement.
+    plan.steps[:0] = [Step("placement", placement=placement)] if cluster.others else []
+    return plan
+
+
+def in_batches(host: Host) -> bool:
+    """Return whether VMs are restarted in batches."""
+    return bool(int(host.settings["batch_size"].removesuffix("%") or 0))
+
+
+def _groups(cluster: Cluster) -> list[list[Host]]:
+    """Return the hosts that have the same lists of VMs. Usually, these are all hosts."""
+    groups: dict[tuple[int, int], list[Host]] = {}
+    for host in cluster.hosts.values():
+        groups.setdefault((id(host.settings["vms"]), id(host.settings["vm_pools"])), []).append(host)
+    return list(groups.values())
+
+
+def _listed_vms(cluster: Cluster, settings: Facts) -> list[Facts]:
+    """Return the VMs of the desktop pools, followed by those of the list."""
+    if not settings["vm_pools"]:
+        return list(settings["vms"])
+    skipped = [vm["name"] for host in cluster.hosts.values() if host.in_maintenance for vm in host.vms]
+    current = [vm for _host, vm in cluster.vms()]
+    assign = {key: value for key, value in settings["assign"].items() if value is not None}
+    assign["users"] = words_of(assign.get("users"))
+    return [
+        *pool_vms(settings["vm_pools"], current, skipped, defaults=settings["defaults"], **assign),
+        *settings["vms"],
+    ]
+
+
+def _selected(cluster: Cluster, vms: Sequence[Facts], settings: Facts) -> Sequence[Facts]:
+    """Return the listed VMs that vm_fleet_select selects, by their desired tags and their current host."""
+    if not settings["select"]:
+        return vms
+    hosts = {vm["name"]: host for host, vm in cluster.vms()}
+    common = {"fleet": settings["name"], **settings["defaults"]}
+    own: list[Located] = [
+        (hosts.get(str(vm["name"])) or vm.get("host") or "", {**common, **vm, "listed": vm}) for vm in vms
+    ]
+    others = [(name, vm) for name, host in cluster.others.items() if host for vm in (*host.vms, *host.settings["vms"])]
+    groups = Selector([*own, *others], cluster.play).select(settings["select"])
+    chosen = {id(vm.get("listed")) for group in groups for _host, vm in group}
+    return [vm for vm in vms if id(vm) in chosen]
+
+
+def _without_skipped(cluster: Cluster, vms: Sequence[Facts]) -> tuple[list[Facts], list[str]]:
+    """Return the VMs that this run can manage, and notes about the others.
+
+    A missing VM may be on a silent host. It is only created if `host` names one that has answered, and not with
+    --limit. VMs on hosts in maintenance are not changed, and none are created there.
+    """
+    found = {vm["name"]: host for host, vm in cluster.vms()}
+    closed = [host.name for host in cluster.hosts.values() if host.in_maintenance]
+    managed, unknown, waiting, silent = [], [], [], cluster.silent
+    for vm in vms:
+        name = str(vm["name"])
+        if name not in found and silent and (cluster.outside or vm.get("host") not in cluster.hosts):
+            unknown.append(name)
+        elif found.get(name, vm.get("host")) in closed:
+            waiting.append(name)
+        else:
+            managed.append(vm)
+    notes = {
+        f"Skipped VMs that may be on {', '.join(silent)}, which is not reachable or not part of this run: "
+        f"{', '.join(unknown)}. Run the play again with all hosts of the cluster. If a host is lost, set 'host' of its "
+        "VMs to another host.": unknown,
+        f"Skipped VMs of {', '.join(closed)}, which is in maintenance: {', '.join(waiting)}.": waiting,
+    }
+    return managed, [note for note, names in notes.items() if names]
+
+
+def _purged(cluster: Cluster, listed: Sequence[Facts]) -> dict[str, list[str]]:
+    """Return the members of the fleet that are not listed, by host.
+
+    Each is deleted by name where it was found, so VMs that are created or moved during the run are not deleted.
+    """
+    names = {str(vm["name"]) for vm in listed}
+    purged: dict[str, list[str]] = {name: [] for name in cluster.hosts}
+    fleets: dict[str, Facts] = {}
+    for host in cluster.hosts.values():
+        if host.settings["purge"] and not host.settings["select"]:
+            fleet = host.settings["name"]
+            fleets.setdefault(fleet, host.settings)
+            purged[host.name] = [vm["name"] for vm in host.vms if vm["fleet"] == fleet and vm["name"] not in names]
+    for fleet, settings in fleets.items():
+        members = {vm["name"] for _host, vm in cluster.vms() if vm["fleet"] == fleet}
+        if not settings["purge_all"]:
+            try:
+                check_purge(fleet, sorted(members - names), len(members), settings["purge_limit"], "", _OPTIONS)
+            except ValidationError as error:
+                raise ValidationError(f"{error} Nothing was changed.") from None
+    return purged

@@ -1,0 +1,56 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Entry point migrate of the role host_maintenance: selected VMs go to the destinations with the lowest load."""
+
+from __future__ import annotations
+
+from ...module_utils._core.errors import ValidationError
+from . import evacuation
+from .moves import Move, check_steps, choose, routes
+from .picture import Cluster, words_of
+from .plan import Plan, Step, refuse
+from .selection import names_by_host, play_selector, selection_of, silence_notes
+
+ROLE, ENTRY_POINT = evacuation.ROLE, "migrate"
+read = evacuation.read
+
+
+def _moves(cluster: Cluster) -> dict[str, Move]:
+    """Return what each source migrates. VMs that are on one of the destinations stay there."""
+    settings = cluster.settings
+    selection, label = selection_of(settings["select"], settings["vms"], "kvm_migrate_vms")
+    # That variable has never selected a tag, so the name of a VM is not ambiguous there.
+    selector = play_selector(cluster) if settings["select"] else play_selector(cluster, bare=())
+    wanted = words_of(settings["destinations"])
+    unknown = [name for name in wanted if cluster.play.get(name) is None]
+    if unknown or not wanted or not selector.words(selection):
+        raise ValidationError(
+            "Set host_maintenance_vms and host_maintenance_destinations (kvm_select and kvm_migrate_destination for "
+            f"the playbooks) to existing VMs and reachable hosts. Not found: {', '.join(unknown) or 'an empty list'}. "
+            "Nothing was changed."
+        )
+    selected = names_by_host(cluster, selector.select(selection, label))
+    departed = {name for names in selected.values() for name in names}
+    targets = [name for name in wanted if name in cluster.hosts and not cluster.hosts[name].in_maintenance]
+    return {
+        name: Move([vm for vm in host.vms if vm["name"] in selected[name]], targets, departed)
+        for name, host in cluster.hosts.items()
+        if name not in wanted
+    }
+
+
+def plan_checks(cluster: Cluster) -> Plan:
+    """Return the VMs that each host checks, with their possible destinations."""
+    return check_steps(_moves(cluster), "migration")
+
+
+def plan_migration(cluster: Cluster) -> Plan:
+    """Return the routes of the VMs. Raise ValidationError if one of them has no destination."""
+    parts, problems = {}, list[str]()
+    for name, move in _moves(cluster).items():
+        destinations, reasons = choose(cluster, cluster.hosts[name], move)
+        parts[name] = {"routes": routes(cluster, move, destinations)}
+        problems += reasons.values()
+    refuse(["These VMs cannot be migrated.", *problems] if problems else [])
+    return Plan([Step("move", (name for name, part in parts.items() if part["routes"]))], parts, silence_notes(cluster))

@@ -1,0 +1,201 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Role host_onboarding: the preflight checks of all hosts, their keys and certificates, and their reboots."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from ansible.module_utils.parsing.convert_bool import boolean
+
+from ...filter.network_address import network_address
+from ...module_utils._core.errors import ValidationError
+from ...module_utils._host.check.comparison import cluster_problems
+from .picture import Cluster, Facts, Host
+from .plan import Plan, Reader, Report, Step, read_state, refuse
+from .stopping import check_stop
+
+ROLE = "host_onboarding"
+# Without these packages, check mode cannot plan anything else.
+_ESSENTIAL = re.compile("libvirt|openssl|python3-(libvirt|lxml)")
+
+
+def check(settings: Facts) -> Iterator[str]:
+    """Yield the problems of the variables."""
+    if not 0 <= settings["renew_days"] < settings["certificate_days"]:
+        yield (
+            f"host_onboarding_renew_days {settings['renew_days']} is out of range. Set it to less than "
+            f"host_onboarding_certificate_days ({settings['certificate_days']}). The playbook takes both from "
+            "kvm_renew_days and kvm_certificate_days."
+        )
+    if settings["awx_job_id"] and settings["certificates"] and settings["ca_host"] in ("localhost", "127.0.0.1", "::1"):
+        yield (
+            "Certificate authority: its key would be stored in the container of this AWX job, which is deleted "
+            "afterwards; set host_onboarding_ca_host (kvm_ca_host for the playbooks) to a persistent host of the "
+            "inventory."
+        )
+
+
+def _remaining(settings: Facts) -> list[str]:
+    return [name for name in settings["hosts"] if name != settings["retire_host"]]
+
+
+def _peers(host: Reader) -> list[str]:
+    """Return the names or addresses of the other hosts: those that Ansible uses, and those in the migration network."""
+    peers = []
+    for name in (name for name in _remaining(host.settings) if name != host.name):
+        other = host.variables_of(name)
+        address = other.get("host_onboarding_migration_address") or other.get("kvm_migration_address")
+        peers += [
+            other.get("ansible_host", name),
+            address or network_address(other.get("kvm_cluster_networks"), name, "migration"),
+        ]
+    return [str(peer) for peer in dict.fromkeys(peers) if peer]
+
+
+def read(host: Reader) -> dict[str, Any]:
+    """Run the preflight checks of a host, and read its public keys if it has them."""
+    settings, retired = host.settings, host.settings["retire_host"]
+    if retired and (host.name == retired or retired not in settings["hosts"]):
+        return {}
+    peers = _peers(host)
+    names = ("profile", "exporters", "cockpit", "extra_packages", "kernel", "pools", "allow_emulation", "certificates")
+    checked = host.require(
+        "kvm_host_check",
+        **{name: settings[name] for name in (*names, "management_addresses")},
+        peers=peers,
+        migration_ports=settings["migration_ports"] if settings["firewall"] else "",
+        skip=settings["skip_checks"],
+    )
+    own = [host.variables_of(host.name).get("ansible_host"), settings["migration_address"]]
+    keys = {"names": [str(name) for name in own if name], "peers": peers, "certificates": settings["certificates"]}
+    group = (settings["settings"].get("qemu") or {}).get("group")
+    is_installed = not checked["host"]["missing_packages"]
+    prepared = (
+        host.preview("kvm_host_trust", phase="prepare", name=host.name, qemu_group=group, **keys)
+        if is_installed
+        else {}
+    )
+    identity = None if prepared.get("changed") else prepared.get("host")
+    managed = [
+        name
+        for name in _remaining(settings)
+        if boolean(host.variables_of(name).get("kvm_manage_hosts", True), strict=False)
+    ]
+    return {"kvm_host_check": checked, "keys": keys, "identity": identity, "managed": managed}
+
+
+def plan_onboarding(cluster: Cluster) -> Plan:
+    """Return the steps of the hosts. Raise ValidationError if a preflight check has failed."""
+    retired = cluster.settings["retire_host"]
+    _check_retired(cluster, retired)
+    hosts = {name: host for name, host in cluster.hosts.items() if "kvm_host_check" in host.facts}
+    # Problems of the remaining hosts must not prevent the revocation of a retired one.
+    problems = [] if retired else cluster_problems({name: host.facts["kvm_host_check"] for name, host in hosts.items()})
+    if problems:
+        advice = "Nothing was changed. Correct these problems. If one is harmless, add its check to kvm_skip_checks."
+        raise Report([advice, *problems])
+    facts = {name: host.facts["kvm_host_check"]["host"] for name, host in hosts.items()}
+    installing = [name for name in hosts if facts[name]["missing_packages"] or "packages" in facts[name]["interrupted"]]
+    bare = [name for name in installing if any(map(_ESSENTIAL.match, facts[name]["missing_packages"]))]
+    bare = bare if cluster.check_mode else []
+    ready = [name for name in hosts if name not in bare]
+    identities = [hosts[name].facts["identity"] for name in ready]
+    steps = [*([Step("retire")] if retired else []), Step("packages", installing), Step("bare", bare)]
+    steps += _trust_steps(cluster, ready, identities) if all(identities) else [Step("keys", ready)]
+    parts = {
+        name: {**facts[name], "identity": host.facts["keys"], "managed": host.facts["managed"]}
+        for name, host in hosts.items()
+    }
+    changes = [
+        (name, f"install {', '.join(facts[name]['missing_packages']) or 'incomplete packages'}") for name in installing
+    ]
+    notes = [f"Check mode cannot show the changes that follow the installation of libvirt on {', '.join(bare)}."]
+    return Plan(steps, parts, notes if bare else [], changes)
+
+
+def _check_retired(cluster: Cluster, retired: str) -> None:
+    if retired in cluster.members and cluster.outside:
+        refuse([f"All hosts of the cluster must revoke the access of {retired}. Run the play without --limit."])
+    if retired and retired not in cluster.play:
+        raise ValidationError(
+            f"'{retired}' is not a host of this play. Set host_onboarding_retire_host (kvm_retire_host for the "
+            f"playbook) to one of: {', '.join(cluster.play)}."
+        )
+
+
+def plan_trust(cluster: Cluster) -> Plan:
+    """Return the remaining steps after the hosts have created their keys, which are the result `keys`."""
+    hosts = [name for name in cluster.step.get("hosts", cluster.hosts) if name in cluster.hosts]
+    return Plan(_trust_steps(cluster, hosts, [cluster.hosts[name].results["keys"]["host"] for name in hosts]))
+
+
+def _trust_steps(cluster: Cluster, hosts: Sequence[str], identities: Sequence[Facts]) -> list[Step]:
+    if not hosts:
+        return []
+    settings = cluster.hosts[hosts[0]].settings
+    authorities = {(each["authority"], each["generation"]) for each in identities if each.get("authority")}
+    may_rotate = len(authorities) > 1 or any(number != settings["ca_generation"] for _chain, number in authorities)
+    names = ["sign", *(["rotate"] if may_rotate else [])] if settings["certificates"] else []
+    certified = [identity["name"] for identity in identities if identity.get("generation")]
+    values = {"identities": list(identities), "is_signed": bool(names), "certified": certified}
+    return [Step(name, hosts, **values) for name in (*names, "configure")]
+
+
+def plan_reboots(cluster: Cluster) -> Plan:
+    """Return the last steps. The results are those of kvm_host (`configured`), and of the authority (`signing`).
+
+    Errors of the authority are reported now, after the hosts have deleted the keys and rules of retired hosts.
+    """
+    hosts = [cluster.hosts[name] for name in cluster.step.get("hosts", cluster.hosts) if name in cluster.hosts]
+    signing = hosts[0].results["signing"] if cluster.step["is_signed"] else {}
+    if "certificates" not in signing.get("host", {}) and any(host.settings["certificates"] for host in hosts):
+        reason = signing.get("msg", "Set kvm_migration_certificates equally on all hosts.")
+        return Plan(
+            [Step("fail", (host.name for host in hosts), message=f"No certificates were issued or revoked. {reason}")]
+        )
+    plan = Plan()
+    # Hosts whose reboot was interrupted come first, so that only one host is out of service at a time.
+    for host in sorted([] if cluster.settings["retire_host"] else hosts, key=lambda host: not _is_interrupted(host)):
+        reasons = ", ".join(host.results["configured"]["restart_required"])
+        reboots = bool(reasons and host.settings["allow_reboot"])
+        # A host that an administrator has taken out of service stays out of service.
+        returns = _is_interrupted(host) or (reboots and not host.facts["kvm_host_check"]["host"]["in_maintenance"])
+        if reboots:
+            plan.changes.append((host.name, f"evacuate and reboot: {reasons}"))
+        elif reasons:
+            plan.notes.append(
+                f"{host.name} needs a reboot: {reasons}. Set kvm_allow_reboot to true to evacuate and reboot it."
+            )
+        own, values = [host.name], {"host": host.name, "reason": "reboot" if returns else ""}
+        if cluster.check_mode:
+            plan.steps += [Step("announce_reboot", own)] if reboots else []
+            continue
+        plan.steps += [Step("evacuate", **values), Step("reboot", own)] if reboots else []
+        plan.steps += [Step("return", **values)] if returns else []
+        plan.steps += [Step("after_reboot", own)] if reboots else []
+    return plan
+
+
+def _is_interrupted(host: Host) -> bool:
+    return "reboot" in host.facts["kvm_host_check"]["host"]["interrupted"]
+
+
+def read_quorum(host: Reader) -> dict[str, Any]:
+    """Read the state of a host immediately before a reboot."""
+    return read_state(host, "ha")
+
+
+def check_reboot(cluster: Cluster) -> Plan:
+    """Raise ValidationError if the host of the step must not be rebooted now."""
+    name = cluster.step["host"]
+    if cluster.silent:
+        raise ValidationError(
+            f"{name} is not rebooted, because these hosts of its cluster have failed or are not part of this run: "
+            f"{', '.join(cluster.silent)}. Run the play for all hosts, or evacuate and reboot the host yourself."
+        )
+    check_stop(cluster, [name])
+    return Plan()

@@ -1,0 +1,98 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The picture of a cluster that all planners get: its hosts, their VMs, high availability, and the silent hosts."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+Facts = Mapping[str, Any]
+# States in which a VM has a process.
+ACTIVE = ("running", "paused")
+
+
+@dataclass(frozen=True)
+class Host:
+    """A host that has answered.
+
+    `settings` are the variables of the role, without their prefix. `facts` is what the reader of the planner has
+    returned, with the result of the module _host_state as `state`. `results` are those of later tasks.
+    """
+
+    name: str
+    settings: Facts = field(default_factory=dict)
+    facts: Facts = field(default_factory=dict)
+    results: Facts = field(default_factory=dict)
+
+    @property
+    def state(self) -> Facts:
+        return self.facts.get("state") or {}
+
+    @property
+    def vms(self) -> Sequence[Facts]:
+        return self.state.get("vms") or ()
+
+    @property
+    def ha(self) -> Facts:
+        """Return the facts of kvm_ha_info with `votes` and `needed_votes`. Empty without high availability."""
+        return self.state.get("ha") or {}
+
+    @property
+    def in_maintenance(self) -> bool:
+        return (self.state.get("maintenance") or {}).get("state") == "maintenance"
+
+
+@dataclass(frozen=True)
+class Cluster:
+    """The `members` of a cluster in the inventory, and the `hosts` among them that have answered, in the same order."""
+
+    members: Sequence[str]
+    hosts: Mapping[str, Host]
+    # Members that are not part of the run, for example because of --limit.
+    outside: Collection[str] = ()
+    # Members that are unreachable, or have failed.
+    dead: Collection[str] = ()
+    check_mode: bool = False
+    # The hosts of the other clusters of the play. Those that have not answered are None.
+    others: Mapping[str, Host | None] = field(default_factory=dict)
+    # Values of the step in which a planner is called again.
+    step: Facts = field(default_factory=dict)
+
+    @property
+    def first(self) -> Host:
+        return next(iter(self.hosts.values()))
+
+    @property
+    def settings(self) -> Facts:
+        """Return the settings of the first host, for those that apply to the whole cluster."""
+        return self.first.settings
+
+    @property
+    def silent(self) -> list[str]:
+        """Return the members of which nothing is known. Any VM may be there."""
+        return [name for name in self.members if name not in self.hosts]
+
+    @property
+    def play(self) -> dict[str, Host | None]:
+        """Return the hosts of all clusters of the play. Those that have not answered are None."""
+        return {**{name: self.hosts.get(name) for name in self.members if name not in self.outside}, **self.others}
+
+    def vms(self) -> Iterator[tuple[str, Facts]]:
+        """Yield each VM with the name of its host."""
+        return ((host.name, vm) for host in self.hosts.values() for vm in host.vms)
+
+    def other_images(self, host: str) -> dict[str, Any]:
+        """Return the option `other_hosts` for a host: the shared images that the others use, or None if unknown."""
+        images = {name: other.state.get("images_in_use") for name, other in self.hosts.items()}
+        return {name: images.get(name) for name in self.members if name != host}
+
+
+def words_of(value: Any, names: Collection[str] = ()) -> list[str]:
+    """Return the words of a list, or of a text with commas. Each of the `names` is one word, even with a comma."""
+    texts = map(str, value if isinstance(value, (list, tuple)) else ["" if value is None else value])
+    split = ([text] if text in names else re.split("[,\n]", text) for text in texts)
+    return list(dict.fromkeys(word.strip() for words in split for word in words if word.strip()))

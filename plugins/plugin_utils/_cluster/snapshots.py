@@ -1,0 +1,60 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Playbook snapshot: the selected VMs of each host, and those of them that are frozen first."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .picture import Cluster
+from .plan import Plan, Reader, Step, read_state, refuse
+from .selection import names_by_host, play_selector, selection_of, silence_notes
+from .tables import table
+
+
+def read(host: Reader) -> dict[str, Any]:
+    """Read the VMs of a host with their snapshots."""
+    return read_state(host, "snapshots")
+
+
+def plan_snapshots(cluster: Cluster) -> Plan:
+    """Return the steps. Without a state, the plan lists the snapshots.
+
+    Each guest stays frozen until its own snapshot exists, so those of all hosts are from the same point in time.
+    """
+    settings, selector = cluster.settings, play_selector(cluster, bare=("tag", "fleet", "project"))
+    state = settings["snapshot_state"]
+    selection, label = selection_of(settings["select"], settings["snapshot_vms"], "kvm_snapshot_vms")
+    if state and not selector.words(selection):
+        refuse(["Set kvm_select to the VMs whose snapshots are changed."])
+    names = names_by_host(cluster, selector.select(selection or "all", label))
+    vms = {name: [vm for vm in host.vms if vm["name"] in names[name]] for name, host in cluster.hosts.items()}
+    if not state:
+        rows = [
+            (vm["name"], host, snapshot["name"], snapshot.get("created"), snapshot.get("description"))
+            for host, found in vms.items()
+            for vm in found
+            for snapshot in vm["snapshots"]
+        ]
+        lines = (
+            table(("VM", "HOST", "SNAPSHOT", "CREATED", "DESCRIPTION"), rows)
+            if rows
+            else ["The VMs have no snapshots."]
+        )
+        return Plan(notes=[*lines, *silence_notes(cluster)])
+    freezes = state == "present" and settings["snapshot_quiesce"]
+    pending = {
+        host: [
+            vm["name"]
+            for vm in found
+            if freezes and vm["state"] == "running"
+            if settings["snapshot_name"] not in (snapshot["name"] for snapshot in vm["snapshots"])
+        ]
+        for host, found in vms.items()
+    }
+    hosts = list(filter(names.get, names))
+    # A module checks all VMs of its host itself.
+    check = Step("check", hosts if len(hosts) > 1 and not cluster.check_mode else [])
+    steps = [check, Step("freeze", filter(pending.get, pending)), Step("snapshots", hosts)]
+    return Plan(steps, {host: {"vms": names[host], "frozen": pending[host]} for host in names}, silence_notes(cluster))

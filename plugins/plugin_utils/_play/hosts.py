@@ -1,0 +1,127 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The hosts of a play as the planners see them: their variables, their clusters, and the checks of all roles."""
+
+from __future__ import annotations
+
+import importlib
+from collections.abc import Iterator, Mapping, Sequence
+from types import ModuleType
+from typing import Any
+
+from ...module_utils._core.errors import ValidationError
+from .._cluster.picture import Cluster, Facts, Host
+from .declarations import PLAYBOOKS, variable_errors
+from .settings import Memory, Settings
+
+# With these strategies, hosts do not wait for each other.
+_FREE = ("free", "host_pinned")
+
+
+def planner_module(name: str) -> ModuleType:
+    """Return a file of plugin_utils/_cluster. Its `ROLE` is the prefix of its variables."""
+    return importlib.import_module(f"{__package__.rpartition('.')[0]}._cluster.{name}")
+
+
+def role_of(module: ModuleType) -> str:
+    """Return the role of a planner, or the prefix of the playbooks."""
+    return getattr(module, "ROLE", PLAYBOOKS)
+
+
+class Play:
+    """The play of a task. Variables of other hosts are those that the task would have there."""
+
+    def __init__(self, task: Any, templar: Any, task_vars: Mapping[str, Any]) -> None:
+        self._task, self._templar = task, templar
+        self._variables = {task_vars["inventory_hostname"]: task_vars}
+        self._memory: Memory = {}
+        self.host: str = task_vars["inventory_hostname"]
+        self.all: list[str] = task_vars["ansible_play_hosts_all"]
+        self.batch: list[str] = task_vars["ansible_play_batch"]
+        self.active = set(task_vars["ansible_play_hosts"])
+
+    def variables(self, host: str) -> Mapping[str, Any]:
+        """Return the variables of a host, not yet templated."""
+        if host not in self._variables:
+            manager = self._task.get_variable_manager()
+            found = manager._inventory.get_host(host)
+            self._variables[host] = manager.get_vars(
+                self._task.get_play(), found, self._task, _hosts=self.batch, _hosts_all=self.all
+            )
+        return self._variables[host]
+
+    def settings(self, host: str, module: ModuleType) -> Settings:
+        """Return the variables of the role of a planner on a host."""
+        entry_point = getattr(module, "ENTRY_POINT", "main")
+        return Settings(self._templar, self.variables(host), role_of(module), entry_point, self._memory)
+
+    def members(self, host: str, module: ModuleType) -> list[str]:
+        """Return all hosts of the cluster of a host. Raise ValidationError if they do not include it."""
+        role, settings = role_of(module), self.settings(host, module)
+        members = self.variables(host)["groups"].get(settings["cluster"]) if role == PLAYBOOKS else settings["hosts"]
+        if host not in (members or ()):
+            label = (
+                "the group that kvm_cluster names"
+                if role == PLAYBOOKS
+                else f"{role}_hosts, which must be a list of names"
+            )
+            raise ValidationError(
+                f"{host} is not in {label}. Add the host. The playbooks take the hosts of a cluster from the "
+                "group that kvm_cluster names."
+            )
+        return list(members)
+
+    def is_enabled(self, host: str, module: ModuleType) -> bool:
+        """Return whether a role manages a host. In check mode, one without libvirt cannot be planned."""
+        is_bare = self.variables(host).get("host_onboarding_result_bare") and role_of(module) != "host_onboarding"
+        return not is_bare and self.settings(host, module)["enabled"] is not False
+
+    def check_together(self, module: ModuleType) -> None:
+        """Raise ValidationError if the hosts of the cluster do not run the tasks of a role at the same time."""
+        waiting = self.active.intersection(self.members(self.host, module)).difference(self.batch)
+        is_joint = getattr(module, "is_joint", bool)(self.settings(self.host, module))
+        if str(self._task.get_play().strategy).endswith(_FREE) or (waiting and is_joint):
+            name = "playbook" if role_of(module) == PLAYBOOKS else f"role {role_of(module)}"
+            raise ValidationError(
+                f"The {name} plans for all hosts of a cluster, so they must run together. Remove 'serial' from the "
+                "play, or make its batches as large as the cluster, and use the strategy 'linear'."
+            )
+
+    def problems(self, hosts: Sequence[str], module: ModuleType) -> Iterator[str]:
+        """Yield the problems of the variables of a role on some hosts."""
+        for names in {frozenset(self.variables(host)) for host in hosts}:
+            yield from variable_errors(names)
+        for host in hosts:
+            settings = self.settings(host, module)
+            # The planners of playbooks use few of their variables, and check them when they read them.
+            problems = [] if role_of(module) == PLAYBOOKS else settings.problems()
+            yield from problems or getattr(module, "check", lambda _settings: ())(settings)
+
+    def clusters(self, module: ModuleType, read: str, results: Mapping[str, str], step: Facts) -> list[Cluster]:
+        """Return the picture of each cluster. `read` and `results` are the names of registered variables."""
+        task = self.variables(self.host)[read]["task"]
+        facts = {name: self.variables(name).get(read) or {} for name in self.batch if name in self.active}
+        hosts = {
+            name: Host(
+                name,
+                self.settings(name, module),
+                found,
+                {key: self.variables(name).get(v, {}) for key, v in results.items()},
+            )
+            for name, found in facts.items()
+            if found.get("task") == task and found["enabled"]
+        }
+        check_mode, everyone = bool(self._task.check_mode), set(self.all)
+        return [
+            Cluster(
+                members,
+                {name: hosts[name] for name in members if name in hosts},
+                outside=[name for name in members if name not in everyone],
+                dead=[name for name in members if name in everyone and name not in self.active],
+                check_mode=check_mode,
+                others={name: hosts.get(name) for name in self.all if name not in members},
+                step=step,
+            )
+            for members in dict.fromkeys(tuple(self.members(name, module)) for name in hosts)
+        ]

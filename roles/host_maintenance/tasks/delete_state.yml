@@ -1,0 +1,5 @@
+---
+- name: Delete the maintenance state
+  ansible.builtin.file:
+    path: "{{ __host_maintenance_file }}"
+    state: absent

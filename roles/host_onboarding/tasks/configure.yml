@@ -1,0 +1,50 @@
+---
+- name: Configure the hosts
+  tags: [configuration]
+  block:
+    - name: Trust the other hosts
+      kvmops.datacenter.kvm_host_trust:
+        phase: trust
+        name: "{{ inventory_hostname }}"
+        cluster: "{{ __host_onboarding_cluster }}"
+        hosts: "{{ __kvm_step.identities }}"
+        certificate: "{{ __host_onboarding_certificates[inventory_hostname] | default(omit) }}"
+        generation: "{{ host_onboarding_ca_generation }}"
+        uri: "{{ host_onboarding_uri | default(omit) }}"
+      register: __host_onboarding_trusted
+
+    - name: Configure libvirt, the firewall, and the kernel
+      kvmops.datacenter.kvm_host:
+        settings: "{{ host_onboarding_settings }}"
+        tls_clients: >-
+          {{ __host_onboarding_cluster if inventory_hostname in __host_onboarding_certificates or inventory_hostname in __kvm_step.certified else omit }}
+        guest_shutdown: "{{ host_onboarding_guest_shutdown }}"
+        firewall:
+          state: "{{ 'present' if host_onboarding_firewall | bool else 'absent' }}"
+          peers: "{{ __host_onboarding_trusted.host.peer_addresses }}"
+          ha_addresses: "{{ host_onboarding_ha_addresses | default(omit) }}"
+          management_addresses: "{{ host_onboarding_management_addresses }}"
+          migration_ports: "{{ host_onboarding_migration_ports }}"
+        exporters: "{{ 'exporters' in __host_onboarding_facts.package_groups or host_onboarding_exporters | default(omit) }}"
+        cockpit: "{{ host_onboarding_cockpit | default(omit) }}"
+        kernel: "{{ host_onboarding_kernel }}"
+        pools: "{{ host_onboarding_pools }}"
+        uri: "{{ host_onboarding_uri | default(omit) }}"
+      register: host_onboarding_result
+
+    - name: Plan the reboots
+      kvmops.datacenter._plan:
+        planner: onboarding.plan_reboots
+        results: {configured: host_onboarding_result, signing: __host_onboarding_signing}
+        step: "{{ __kvm_step }}"
+      run_once: true
+      register: __host_onboarding_reboots
+
+    - name: Apply the plan
+      ansible.builtin.include_tasks: "{{ __host_onboarding_reboots_step.file }}"
+      loop: "{{ __host_onboarding_reboots.steps[inventory_hostname] }}"
+      loop_control:
+        loop_var: __host_onboarding_reboots_step
+        label: "{{ __host_onboarding_reboots_step.name }}"
+      vars:
+        __kvm_step: "{{ __host_onboarding_reboots_step }}"

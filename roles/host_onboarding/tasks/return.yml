@@ -1,0 +1,17 @@
+---
+- name: Return the host to service
+  ansible.builtin.include_role:
+    name: kvmops.datacenter.host_maintenance
+    rolespec_validate: false
+    apply:
+      any_errors_fatal: true
+      tags: [configuration]
+  vars:
+    host_maintenance_host: "{{ __host_onboarding_reboots_step.host }}"
+    host_maintenance_state: active
+    host_maintenance_return_vms: true
+    host_maintenance_hosts: "{{ __host_onboarding_cluster }}"
+    host_maintenance_uri: "{{ host_onboarding_uri | default(omit) }}"
+    # The next run reads this from the maintenance state, and returns the host to service.
+    __host_maintenance_reason: "{{ __host_onboarding_reboots_step.reason }}"
+  tags: [configuration]

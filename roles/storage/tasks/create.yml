@@ -1,0 +1,13 @@
+---
+- name: Create the pools
+  kvmops.datacenter.kvm_pool:
+    pools: "{{ __storage_layout.pools }}"
+    uri: "{{ storage_uri | default(omit) }}"
+  register: __storage_created
+
+- name: Set the results
+  kvmops.datacenter._read:
+    reader: storage.publish
+    values:
+      result: "{{ __storage_created }}"
+      is_first: "{{ __kvm_step.is_first }}"

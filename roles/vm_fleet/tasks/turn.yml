@@ -1,0 +1,7 @@
+---
+- name: Apply the changes of a turn
+  ansible.builtin.import_tasks: fleet.yml
+  vars:
+    __vm_fleet_title: Apply the changes of a turn
+    __vm_fleet_vms: "{{ __vm_fleet_part.vms }}"
+    __vm_fleet_turn: "{{ __kvm_step.turn | default('all') }}"
