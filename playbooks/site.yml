@@ -16,10 +16,13 @@
 
     - name: Include the parts that the inventory uses
       ansible.builtin.include_tasks: tasks/site/{{ __kvm_part }}.yml
-      loop: "{{ __kvm_site.used }}"
+      loop: "{{ __kvm_site.used | reject('eq', 'fleet') }}"
       loop_control:
         loop_var: __kvm_part
       tags: [always]
+
+    - name: Manage VMs
+      ansible.builtin.import_tasks: tasks/site/fleet.yml
 
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

@@ -66,14 +66,14 @@ def constant(source: str, name: str) -> str:
 
 
 def modules(root: Path) -> dict[str, Path]:
-    """Return the files of all modules by name."""
-    return {file.stem: file for file in sorted(root.glob("plugins/modules/*.py")) if file.stem != "__init__"}
+    """Return the files of all public modules by name."""
+    return {file.stem: file for file in sorted(root.glob("plugins/modules/[!_]*.py"))}
 
 
 def action_group_problems(root: Path) -> Iterator[str]:
     """Yield differences between the modules and the action group."""
     runtime = yaml.safe_load((root / "meta" / "runtime.yml").read_text(encoding="utf-8"))
-    grouped, present = set(runtime["action_groups"][ACTION_GROUP]), set(modules(root))
+    grouped, present = {name for name in runtime["action_groups"][ACTION_GROUP] if name[0] != "_"}, set(modules(root))
     yield from (f"meta/runtime.yml: {name} is missing in the action group" for name in sorted(present - grouped))
     yield from (f"meta/runtime.yml: {name} does not exist" for name in sorted(grouped - present))
 
@@ -91,6 +91,8 @@ def site_problems(root: Path) -> Iterator[str]:
     roles = [yaml.safe_load(file.read_text(encoding="utf-8")) for file in sorted(root.glob("roles/*/tasks/*.yml"))]
     lists = [*(play.get("tasks", []) for play in plays), *roles]
     used = {name.rpartition(".")[2] for tasks in lists for task in tasks_in(tasks) for name in task}
+    planners = "".join(map(text_of, root.glob("plugins/plugin_utils/_cluster/*.py")))
+    used |= set(re.findall(r'host\.require\(\s*"(\w+)"', planners))
     required = {name for name in modules(root) if not name.endswith("_info")} - NOT_IN_SITE
     yield from (f"playbooks/site.yml: no task uses {name}" for name in sorted(required - used))
 

@@ -97,6 +97,7 @@ def _nested(parent: Name, entries: Mapping[str, Any] | None) -> Iterator[Name]:
 def _playbooks(root: Path) -> Iterator[Name]:
     for file in root.glob("playbooks/*.yml"):
         yield ("playbook", file.stem)
+    for file in (*root.glob("playbooks/*.yml"), *root.glob("playbooks/tasks/site/*.yml")):
         for tags in re.findall(r"^ +tags: \[(.*)\]$", file.read_text(encoding="utf-8"), re.MULTILINE):
             yield from (("tag", tag) for tag in tags.split(", "))
 
@@ -107,6 +108,7 @@ def _variables(root: Path) -> Iterator[Name]:
     pattern = re.compile(rf"\b(?:{prefixes})_\w+")
     cells = re.findall(r"^\| (`.*?) \|", _text(root, "docs/*.md", "roles/*/README.md"), re.MULTILINE)
     code = _text(root, "playbooks/**/*.yml", "roles/**/*.yml", "plugins/module_utils/_core/deprecated.py")
+    code += _text(root, "plugins/plugin_utils/_cluster/*.py")
     modules = {file.stem for file in root.glob("plugins/modules/*.py")}
     used = set(pattern.findall(code)) - modules
     yield from (("variable", name) for name in pattern.findall(" ".join(cells)) if name in used)

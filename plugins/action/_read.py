@@ -25,7 +25,7 @@ class _Host:
         self.settings, self.active = settings, active
         self.values: Facts = action._task.args.get("values") or {}
         # What Ansible must get from the results of the modules, such as the discovered interpreter.
-        self.passed: Result = {}
+        self.passed: Result = {"modules": []}
 
     def variables_of(self, host: str) -> Facts:
         variables: Facts = self._variables["hostvars"][host]
@@ -36,6 +36,7 @@ class _Host:
         given = {name: value for name, value in {**arguments, "uri": uri}.items() if value is not None}
         result = self._action.run_module(f"kvmops.datacenter.{module}", given, self._variables)
         result.pop("invocation", None)
+        self.passed["modules"].append(module)
         self.passed.setdefault("ansible_facts", {}).update(result.pop("ansible_facts", {}))
         messages = {key: result.pop(key, ()) for key in ("warnings", "deprecations")}
         # Otherwise, the real task shows them. Those of check mode would be wrong there.

@@ -35,7 +35,7 @@ def test_site(lab: Lab, tmp_path: Path) -> None:
     run = run_playbook(playbook, variables, "--tags=untagged,preflight,networks,pools,templates,vms")
     assert run.code == 0, run.output
     assert (vm_hosts(lab), lab.domain("h2", f"{PREFIX}web01").isActive()) == ({"web01": "h2"}, True)
-    assert {host for host, _result in run.results("kvm_host_check")} == set(lab.hosts)
+    assert {host for host, result in run.results("_read") if "kvm_host_check" in result} == set(lab.hosts)
     user, version, collections = run.lines[0]["result"]["stdout"].split()
     assert user != "root"
     assert f"ansible-core=={version}\n" in (ROOT / OLDEST_REQUIREMENTS).read_text()

@@ -18,7 +18,7 @@ from ansible.module_utils.testing import patch_module_args
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import KvmModule
 
 ROOT = Path(__file__).resolve().parents[2]
-MODULES = sorted(path.stem for path in (ROOT / "plugins" / "modules").glob("*.py"))
+MODULES = sorted(path.stem for path in (ROOT / "plugins" / "modules").glob("kvm_*.py"))
 PACKAGE = "ansible_collections.kvmops.datacenter.plugins.modules"
 # Options for a list of objects. They exclude the options of a single object.
 LISTS = ("networks", "pools", "templates", "volumes")

@@ -139,27 +139,25 @@ def _trust_steps(cluster: Cluster, hosts: Sequence[str], identities: Sequence[Fa
     settings = cluster.hosts[hosts[0]].settings
     authorities = {(each["authority"], each["generation"]) for each in identities if each.get("authority")}
     may_rotate = len(authorities) > 1 or any(number != settings["ca_generation"] for _chain, number in authorities)
-    names = ["sign", *(["rotate"] if may_rotate else [])] if settings["certificates"] else []
+    own = [cluster.hosts[name] for name in hosts]
+    if len({host.settings["certificates"] for host in own}) > 1:
+        raise ValidationError(
+            "No certificates were issued or revoked. Set kvm_migration_certificates equally on all hosts."
+        )
+    name = ("certify_anew" if may_rotate else "certify") if settings["certificates"] else "configure"
     certified = [identity["name"] for identity in identities if identity.get("generation")]
-    values = {"identities": list(identities), "is_signed": bool(names), "certified": certified}
-    return [Step(name, hosts, **values) for name in (*names, "configure")]
+    step = Step(name, hosts, identities=list(identities), is_signed=settings["certificates"], certified=certified)
+    # Only settings of the kernel require a reboot.
+    may_reboot = not settings["retire_host"] and any(host.settings["kernel"] or _is_interrupted(host) for host in own)
+    return [step, Step("reboots", hosts if may_reboot else [])]
 
 
 def plan_reboots(cluster: Cluster) -> Plan:
-    """Return the last steps. The results are those of kvm_host (`configured`), and of the authority (`signing`).
-
-    Errors of the authority are reported now, after the hosts have deleted the keys and rules of retired hosts.
-    """
-    hosts = [cluster.hosts[name] for name in cluster.step.get("hosts", cluster.hosts) if name in cluster.hosts]
-    signing = hosts[0].results["signing"] if cluster.step["is_signed"] else {}
-    if "certificates" not in signing.get("host", {}) and any(host.settings["certificates"] for host in hosts):
-        reason = signing.get("msg", "Set kvm_migration_certificates equally on all hosts.")
-        return Plan(
-            [Step("fail", (host.name for host in hosts), message=f"No certificates were issued or revoked. {reason}")]
-        )
+    """Return the steps for the hosts whose result of kvm_host, `configured`, requires a reboot."""
+    hosts = [cluster.hosts[name] for name in cluster.step["hosts"] if name in cluster.hosts]
     plan = Plan()
     # Hosts whose reboot was interrupted come first, so that only one host is out of service at a time.
-    for host in sorted([] if cluster.settings["retire_host"] else hosts, key=lambda host: not _is_interrupted(host)):
+    for host in sorted(hosts, key=lambda host: not _is_interrupted(host)):
         reasons = ", ".join(host.results["configured"]["restart_required"])
         reboots = bool(reasons and host.settings["allow_reboot"])
         # A host that an administrator has taken out of service stays out of service.

@@ -31,20 +31,3 @@
         pools: "{{ host_onboarding_pools }}"
         uri: "{{ host_onboarding_uri | default(omit) }}"
       register: host_onboarding_result
-
-    - name: Plan the reboots
-      kvmops.datacenter._plan:
-        planner: onboarding.plan_reboots
-        results: {configured: host_onboarding_result, signing: __host_onboarding_signing}
-        step: "{{ __kvm_step }}"
-      run_once: true
-      register: __host_onboarding_reboots
-
-    - name: Apply the plan
-      ansible.builtin.include_tasks: "{{ __host_onboarding_reboots_step.file }}"
-      loop: "{{ __host_onboarding_reboots.steps[inventory_hostname] }}"
-      loop_control:
-        loop_var: __host_onboarding_reboots_step
-        label: "{{ __host_onboarding_reboots_step.name }}"
-      vars:
-        __kvm_step: "{{ __host_onboarding_reboots_step }}"

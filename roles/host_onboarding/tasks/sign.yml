@@ -16,7 +16,4 @@
   vars:
     ansible_become: false
   register: __host_onboarding_signing
-  # All hosts of the cluster fail later, after they have deleted the keys and firewall rules of retired hosts.
-  failed_when: false
-  ignore_unreachable: true
   tags: [configuration]

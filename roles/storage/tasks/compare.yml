@@ -16,13 +16,10 @@
         timeout: "{{ storage_check_timeout }}"
         uri: "{{ storage_uri | default(omit) }}"
   always:
-    # libvirt can stop a pool if a file disappears while it reads the directory, so only one host deletes the volumes.
+    # One host at a time, because libvirt can stop a pool if a file disappears while it reads the directory.
     - name: Delete the probe volumes
-      kvmops.datacenter.kvm_pool_check: &remove
+      kvmops.datacenter.kvm_pool_check:
         phase: remove
         probes: "{{ __storage_written.probes }}"
         uri: "{{ storage_uri | default(omit) }}"
-      run_once: true
-
-    - name: Refresh the pools
-      kvmops.datacenter.kvm_pool_check: *remove
+      throttle: 1

@@ -42,5 +42,7 @@ class CallbackModule(CallbackBase):
         task = result._task
         sources = {"module": task.action, "role": task.get_path(), "playbook": f"{self.started} {task.get_path()}"}
         lines = [f"{kind} {name}\n" for kind, text in sources.items() for name in NAMES[kind].findall(text)]
+        # The action _read runs modules itself.
+        lines += [f"module {name}\n" for name in result._result.get("modules", ()) if task.action.endswith("._read")]
         with open(os.environ["KVMOPS_USAGE"], "a", encoding="utf-8") as file:
             file.writelines(lines)

@@ -1,0 +1,9 @@
+---
+# If the authority fails, the hosts still delete the keys and firewall rules of retired hosts.
+- name: Configure the hosts with their certificates
+  block:
+    - name: Get the certificates
+      ansible.builtin.import_tasks: sign.yml
+  always:
+    - name: Configure the hosts
+      ansible.builtin.import_tasks: configure.yml
