@@ -89,7 +89,7 @@ def test_output_and_logs_contain_no_secrets(site_run: Run, lab: Lab) -> None:
 
 def test_survey_values(site_run: Run) -> None:
     lines = [line for line in site_run.lines if line.get("action", "").endswith("kvm_pool_check")]
-    assert {line["status"] for line in lines} == {"skipped"}
+    assert lines == []
 
 
 def test_start_order_across_hosts(site_run: Run, lab: Lab) -> None:

@@ -12,17 +12,16 @@ import json
 import re
 import subprocess
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 import yaml
-from ansible.parsing.dataloader import DataLoader
-from ansible.template import Templar, trust_as_template
+from ansible_collections.kvmops.datacenter.plugins.action import _begin
 
 from tools.bootstrap import OLDEST_REQUIREMENTS, OLDEST_VENV, ROOT
 
 MAJOR, MINOR = map(int, re.findall(r'requires_ansible: ">=(\d+)\.(\d+)', (ROOT / "meta/runtime.yml").read_text())[0])
 PLAYBOOKS = sorted(ROOT.glob("playbooks/*.yml"))
-CHECK = "tasks/check_ansible.yml"
 # Ends of expressions whose value does not survive the conversion to text.
 LOST_VALUES = {
     "none becomes ''": r"(\{\{-?|else) none (if|-?\}\})|default\(none\) -?\}\}",
@@ -41,32 +40,27 @@ def test_templates_only_return_values_that_survive_as_text(problem: str) -> None
 
 
 def test_roles_accept_the_defaults_of_the_playbooks(tmp_path: Path) -> None:
-    """ansible-core 2.18 validates the placeholder of omit as a value. No task with the tag always uses the host."""
-    names = [file.stem for file in PLAYBOOKS if "import_role" in file.read_text()]
-    variables = {"kvm_ha": True, "kvm_power_state": "running", "kvm_power_info": {"vms": []}}
+    """ansible-core 2.18 has a placeholder for omit. No task with the tag always uses the host."""
     inventory = tmp_path / "hosts.json"
-    inventory.write_text(json.dumps({"kvm_hosts": {"hosts": {"h1": {"ansible_connection": "local", **variables}}}}))
-    playbooks = [f"kvmops.datacenter.{name}" for name in names]
+    inventory.write_text(json.dumps({"kvm_hosts": {"hosts": {"h1": {"ansible_connection": "local", "kvm_ha": True}}}}))
     command = [OLDEST_VENV / "bin" / "ansible-playbook", f"--inventory={inventory}", "--check", "--tags=always"]
-    process = subprocess.run([*command, *playbooks], input="", capture_output=True, text=True, check=False)
+    process = subprocess.run(
+        [*command, "kvmops.datacenter.site"], input="", capture_output=True, text=True, check=False
+    )
     assert process.returncode == 0, process.stdout + process.stderr
-    validated = set(re.findall(r"(\w+) : Validating arguments.*\nok", process.stdout))
-    assert validated == {role.name for role in ROOT.glob("roles/*")}
+    assert re.findall(r"item=(\w+)", process.stdout) == ["onboarding", "ha"]
 
 
 @pytest.mark.parametrize("playbook", PLAYBOOKS, ids=lambda path: path.stem)
 def test_playbook_checks_the_version_first(playbook: Path) -> None:
     """With break_when, ansible-core 2.17 would reject the playbook before its first task."""
-    assert yaml.safe_load(playbook.read_text())[0]["tasks"][0]["ansible.builtin.import_tasks"] == CHECK
+    assert "kvmops.datacenter._begin" in yaml.safe_load(playbook.read_text())[0]["tasks"][0]
     assert "break_when" not in playbook.read_text()
 
 
-@pytest.mark.parametrize(
-    ("major", "minor", "refused"),
-    [(MAJOR, 9, True), (MAJOR, MINOR - 1, True), (MAJOR, MINOR, False), (MAJOR + 1, 0, False)],
-)
-def test_older_versions_are_refused(major: int, minor: int, refused: bool) -> None:
-    (task,) = yaml.safe_load((ROOT / "playbooks" / CHECK).read_text())
-    templar = Templar(DataLoader(), variables={"ansible_version": {"major": major, "minor": minor}})
-    assert templar.evaluate_conditional(trust_as_template(task["when"])) is refused
-    assert f"needs {MAJOR}.{MINOR} or newer; upgrade" in task["ansible.builtin.fail"]["msg"]
+@pytest.mark.parametrize("minor", [9, MINOR - 1])
+def test_older_versions_are_refused(minor: int) -> None:
+    action = _begin.ActionModule(Mock(async_val=0, check_mode=False, args={}), Mock(), Mock(), None, None)
+    result = action.run(task_vars={"ansible_version": {"major": MAJOR, "minor": minor, "full": f"{MAJOR}.{minor}.0"}})
+    assert result["failed"]
+    assert f"needs {MAJOR}.{MINOR} or newer; upgrade" in result["msg"]

@@ -54,6 +54,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_system/files.py:apply os.replace",
         "module_utils/_system/files.py:apply os.unlink",
     },
+    "temporary files of Ansible on the control node": {"plugin_utils/_summary.py:begin unlink"},
     "files of the collection in /run": {
         "module_utils/_core/locks.py:lock_objects open",
     },

@@ -5,29 +5,22 @@
 
 from __future__ import annotations
 
+import json
 import re
+import subprocess
+import sys
 from collections.abc import Iterator
-from itertools import takewhile
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
-from ansible.parsing.dataloader import DataLoader
-from ansible.template import Templar, trust_as_template
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.hosts import planner_module
+
+from tests.unit.plugins.plugin_utils.cluster.pictures import settings_of
 
 ROOT = Path(__file__).resolve().parents[3]
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir() if path.is_dir())
-PLAYBOOKS = {
-    "cluster_networking": "network.yml",
-    "ha_watchdog": "ha.yml",
-    "host_maintenance": "evacuate.yml",
-    "host_onboarding": "onboard.yml",
-    "storage": "storage.yml",
-    "template_library": "templates.yml",
-    "vm_fleet": "provision.yml",
-}
-REQUIRED = {"host_maintenance_host": "h1"}
 
 
 def options_of(role: str) -> dict[str, Any]:
@@ -65,12 +58,10 @@ def test_every_option_has_a_description(role: str) -> None:
     assert undocumented(options_of(role)) == []
 
 
-@pytest.mark.parametrize("role", ROLES)
-def test_playbook_sets_only_existing_options(role: str) -> None:
-    (play,) = yaml.safe_load((ROOT / "playbooks" / PLAYBOOKS[role]).read_text())
-    (task,) = [task for task in play["tasks"] if "ansible.builtin.import_role" in task]
-    assert task["ansible.builtin.import_role"]["name"] == f"kvmops.datacenter.{role}"
-    assert [name for name in task["vars"] if name.startswith(f"{role}_") and name not in options_of(role)] == []
+def test_playbooks_set_only_existing_options() -> None:
+    names = yaml.safe_load((ROOT / "playbooks" / "vars" / "derived.yml").read_text())
+    options = {name for role in ROLES for name in options_of(role)}
+    assert [name for name in names if name not in options and not name.startswith("__")] == []
 
 
 def expressions(node: Any) -> Iterator[str]:
@@ -104,87 +95,63 @@ def test_expressions_convert_text_to_the_type_of_the_option(role: str) -> None:
     assert [text for name, text in unconverted if text != f"{{{{ {name} }}}}"] == []
 
 
-def validation_error(role: str, **variables: Any) -> str:
-    """Return the error of the first failing check at the start of a role, or ""."""
-    loader = DataLoader()
-    tasks, defaults, internal = (
-        loader.load_from_file(str(ROOT / "roles" / role / folder / "main.yml"), trusted_as_template=True)
-        for folder in ("tasks", "defaults", "vars")
+def failure(directory: Path, role: str, variables: dict[str, Any], **play: Any) -> str:
+    """Return the output of a role that must fail on two hosts before it changes anything."""
+    hosts = {
+        name: {"ansible_connection": "local", "ansible_python_interpreter": sys.executable} for name in ("h1", "h2")
+    }
+    (directory / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts}}))
+    task = {"ansible.builtin.import_role": {"name": f"kvmops.datacenter.{role}", "rolespec_validate": False}}
+    values = {f"{role}_uri": "test:///default", **variables}
+    (directory / "play.json").write_text(
+        json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [task], "vars": values, **play}])
     )
-    play = {f"ansible_play_{suffix}": ["h1", "h2"] for suffix in ("hosts", "hosts_all", "batch")}
-    hostvars: dict[str, Any] = {host: {"inventory_hostname": host, f"__{role}_host_check": {}} for host in ("h1", "h2")}
-    host = {"inventory_hostname": "h1", "hostvars": hostvars}
-    templar = Templar(loader, variables={**defaults, **REQUIRED, **play, **host, **variables, **internal})
-    for task in takewhile(lambda task: "ansible.builtin.fail" in task, tasks):
-        if templar.template(trust_as_template(f"{{{{ {task['when']} }}}}")):
-            return str(templar.template(task["ansible.builtin.fail"]["msg"]))
-    return ""
+    command = [
+        Path(sys.executable).with_name("ansible-playbook"),
+        "-i",
+        directory / "hosts.json",
+        directory / "play.json",
+        "--check",
+    ]
+    process = subprocess.run(command, input="", capture_output=True, text=True, check=False)
+    assert process.returncode == 2, process.stdout + process.stderr
+    return " ".join(process.stdout.split())
 
 
-SHARED = [{"name": "a", "shared": "yes"}]
-LOCK_POOLS: list[dict[str, Any]] = [
-    {"name": "a", "shared": "yes", "target": "/srv/a", "read_only": "no"},
-    {"name": "a", "shared": True, "target": "/srv/a", "type": "netfs", "state": "active"},
-]
-# Changes that make the first of these pools unsuitable.
-NO_LOCK_POOL: list[dict[str, Any]] = [
-    {"name": "b"},
-    {"shared": "no"},
-    {"read_only": "yes"},
-    {"target": ""},
-    {"type": "logical"},
-    {"state": "absent"},
-    {"state": "inactive"},
-]
+@pytest.mark.parametrize(
+    ("variables", "play", "message"),
+    [
+        ({"ha_watchdog_hosts": []}, {}, "h1 is not in ha_watchdog_hosts"),
+        ({"ha_watchdog_hots": ["h1"]}, {}, "does not exist; did you mean"),
+        ({"ha_watchdog_reserved_memory": "much"}, {}, "is not a whole number"),
+        ({}, {"serial": 1}, "so they must run together"),
+        ({}, {"strategy": "free"}, "so they must run together"),
+    ],
+)
+def test_checks_that_all_roles_share(tmp_path: Path, variables: Any, play: Any, message: str) -> None:
+    assert message in failure(tmp_path, "ha_watchdog", variables, **play)
+
+
+AWX = {"awx_job_id": 1}
 ERRORS: list[tuple[str, dict[str, Any], str]] = [
-    *((role, {}, "") for role in ROLES),
-    *((role, {f"{role}_hosts": []}, f"h1 is not in {role}_hosts") for role in ROLES),
-    *((role, {f"{role}_hosts": "h1,h2"}, f"h1 is not in {role}_hosts") for role in ROLES),
-    ("cluster_networking", {"cluster_networking_batch_size": "0"}, "cluster_networking_batch_size 0 is out of range."),
-    ("host_maintenance", {"host_maintenance_host": "h9"}, "'h9' is not a host of this play."),
-    ("host_maintenance", {"host_maintenance_strategies": {"a": "leave"}}, ""),
-    ("host_maintenance", {"host_maintenance_strategies": {"a": "stop"}}, "host_maintenance_strategies must contain"),
-    ("host_maintenance", {"host_maintenance_strategies": "leave"}, "host_maintenance_strategies must contain"),
-    ("host_maintenance", {"ansible_play_batch": ["h1"]}, "The role host_maintenance compares all hosts of a cluster"),
-    ("vm_fleet", {"vm_fleet_purge_limit": "101"}, "vm_fleet_purge_limit 101 is out of range."),
-    ("vm_fleet", {"vm_fleet_purge_limit": -1}, "vm_fleet_purge_limit -1 is out of range."),
-    ("vm_fleet", {"vm_fleet_purge": "yes"}, "vm_fleet_purge requires vm_fleet_name."),
-    ("vm_fleet", {"vm_fleet_purge": "no"}, ""),
-    ("vm_fleet", {"ansible_play_batch": ["h1"]}, "The role vm_fleet compares all hosts of a cluster"),
-    ("vm_fleet", {"ansible_play_batch": ["h1"], "vm_fleet_hosts": ["h1"]}, ""),
-    # strategy free: the second host, and the first host while the second has not reached the checks
-    ("vm_fleet", {"inventory_hostname": "h2"}, "The role vm_fleet compares all hosts of a cluster"),
-    (
-        "vm_fleet",
-        {"hostvars": {"h1": {"__vm_fleet_host_check": {}}, "h2": {"inventory_hostname": "h2"}}},
-        "The role vm_fleet compares all hosts of a cluster",
-    ),
-    ("host_onboarding", {"host_onboarding_renew_days": "365"}, "host_onboarding_renew_days 365 is out of range."),
-    ("host_onboarding", {"awx_job_id": 1}, "Certificate authority: its key would be stored in the container"),
-    ("host_onboarding", {"awx_job_id": 1, "host_onboarding_ca_host": "admin"}, ""),
-    ("host_onboarding", {"awx_job_id": 1, "host_onboarding_certificates": "false"}, ""),
-    ("host_onboarding", {"ansible_play_batch": ["h1"]}, "The role host_onboarding exchanges keys"),
-    ("host_onboarding", {"host_onboarding_retire_host": "h9"}, "'h9' is not a host of this play."),
-    (
-        "host_onboarding",
-        {"host_onboarding_retire_host": "h2", "host_onboarding_hosts": ["h1", "h2", "h3"]},
-        "All hosts of the cluster must revoke the access of h2.",
-    ),
-    ("storage", {"storage_check_timeout": "-1"}, "storage_check_timeout -1 is out of range."),
-    *((role, {f"{role}_hots": ["h1"]}, f"Variable '{role}_hots' does not exist; did you mean") for role in ROLES),
-    ("storage", {"ansible_play_batch": ["h1"], "storage_pools": SHARED}, "The role storage compares the shared pools"),
-    ("storage", {"ansible_play_batch": ["h1"], "storage_pools": SHARED, "storage_check": "false"}, ""),
-    ("storage", {"ansible_play_batch": ["h1"]}, ""),
-    *(("storage", {"storage_lock_pool": "a", "storage_pools": [pool]}, "") for pool in LOCK_POOLS),
-    *(
-        ("storage", {"storage_lock_pool": "a", "storage_pools": pools}, "Pool 'a' cannot store disk locks. Set ")
-        for pools in ([], *([{**LOCK_POOLS[0], **change}] for change in NO_LOCK_POOL))
-    ),
+    ("networks", {"batch_size": 0}, "cluster_networking_batch_size 0 is out of range."),
+    ("evacuation", {"strategies": {"a": "leave"}}, ""),
+    ("evacuation", {"strategies": {"a": "stop"}}, "host_maintenance_strategies must contain"),
+    ("fleet", {}, ""),
+    ("fleet", {"purge_limit": 101}, "vm_fleet_purge_limit 101 is out of range."),
+    ("fleet", {"purge_limit": -1}, "vm_fleet_purge_limit -1 is out of range."),
+    ("fleet", {"purge": True}, "vm_fleet_purge requires vm_fleet_name"),
+    ("onboarding", {"renew_days": 365}, "host_onboarding_renew_days 365 is out of range."),
+    ("onboarding", AWX, "Certificate authority: its key would be stored in the container"),
+    ("onboarding", {**AWX, "ca_host": "admin"}, ""),
+    ("onboarding", {**AWX, "certificates": False}, ""),
+    ("storage", {"check_timeout": -1}, "storage_check_timeout -1 is out of range."),
 ]
 
 
-@pytest.mark.parametrize(("role", "variables", "message"), ERRORS)
-def test_invalid_variables_are_rejected(role: str, variables: dict[str, Any], message: str) -> None:
-    error = validation_error(role, **variables)
+@pytest.mark.parametrize(("planner", "values", "message"), ERRORS)
+def test_invalid_variables_are_rejected(planner: str, values: dict[str, Any], message: str) -> None:
+    module = planner_module(planner)
+    error = " ".join(module.check(settings_of(module.ROLE, **values)))
     assert error.startswith(message)
     assert bool(error) == bool(message)

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 from ansible.errors import AnsibleFilterError
-from ansible_collections.kvmops.datacenter.plugins.filter._as_loop import as_loop
 from ansible_collections.kvmops.datacenter.plugins.filter.planned import planned
 from ansible_collections.kvmops.datacenter.plugins.filter.storage_faults import storage_faults
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.loop_results import as_loop
 
 HOSTS = ["h1", "h2", "h3"]
 POOL = {"name": "p", "state": "active", "type": "dir", "target": "/p"}

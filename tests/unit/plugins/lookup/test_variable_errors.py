@@ -9,12 +9,10 @@ import re
 from pathlib import Path
 
 import pytest
-import yaml
 from ansible.plugins.loader import lookup_loader
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables import VARIABLES, misspelled_variables
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declarations import misspelled_variables
 
 ROOT = Path(__file__).resolve().parents[4]
-ROLES = sorted(path.name for path in (ROOT / "roles").iterdir() if path.is_dir())
 
 
 @pytest.mark.parametrize(
@@ -47,11 +45,5 @@ def test_names_in_roles_and_playbooks_are_not_reported() -> None:
     # Variables of a role are also visible in later roles. Names of modules are excluded by their prefix.
     files = [file for folder in ("roles", "playbooks") for file in (ROOT / folder).rglob("*.yml")]
     names = {name for file in files for name in re.findall(r"(?<![\w.])_*[a-z]\w+", file.read_text())}
-    assert {"__vm_fleet_errors", "__storage_written", "kvm_report_text"} < names
+    assert {"__vm_fleet_plan", "__storage_written", "kvm_select"} < names
     assert list(misspelled_variables(names)) == []
-
-
-@pytest.mark.parametrize("role", ROLES)
-def test_known_variables_match_the_argument_specs_of_the_roles(role: str) -> None:
-    specs = yaml.safe_load((ROOT / "roles" / role / "meta" / "argument_specs.yml").read_text())
-    assert {f"{role}_{name}" for name in VARIABLES[f"{role}_"]} == set(specs["argument_specs"]["main"]["options"])

@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._undelete import plan_undelete
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.undelete import choose_entries
 
 
 def entry(number, name, host="h1", **more):
@@ -51,31 +53,31 @@ TRASH = [
     ],
 )
 def test_selection(select, first, second):
-    assert plan_undelete(hosts(TRASH), select)["restore"] == {"h1": first, "h2": second}
+    assert choose_entries(hosts(TRASH), select)["restore"] == {"h1": first, "h2": second}
 
 
 @pytest.mark.parametrize("cluster", [hosts(TRASH, names=["h2"]), hosts(TRASH, closed=["h1"])])
 def test_another_host_takes_the_vm_of_a_silent_or_closed_one(cluster):
-    assert plan_undelete(cluster, "web01")["restore"]["h2"] == ["2"]
+    assert choose_entries(cluster, "web01")["restore"]["h2"] == ["2"]
 
 
 @pytest.mark.parametrize("word", ["typo", "disk", "tag_db"])
 def test_word_without_a_vm_is_refused(word):
-    with pytest.raises(ValidationError, match=f"the trash has no VM for {word};"):
-        plan_undelete(hosts(TRASH), ["web01", word])
+    with pytest.raises(ValidationError, match=re.escape(f"nothing matches '{word}';")):
+        choose_entries(hosts(TRASH), ["web01", word])
 
 
 def test_vm_of_any_host_keeps_its_name():
     cluster = hosts(TRASH, [{"name": "web01", "uuid": "new"}])
-    plan = plan_undelete(cluster, "web01")
+    plan = choose_entries(cluster, "web01")
     assert plan["restore"] == {"h1": [], "h2": []}
     assert "set kvm_select=2" in plan["lines"][0]
     with pytest.raises(ValidationError, match="web01: exists on h2"):
-        plan_undelete(cluster, "2")
+        choose_entries(cluster, "2")
 
 
 def test_old_definition_of_a_vm_is_not_restored():
     stale = entry(5, "web01", uuid="uuid2", volumes=[])
-    assert plan_undelete(hosts([*TRASH, stale]), "web01")["restore"]["h1"] == ["2"]
+    assert choose_entries(hosts([*TRASH, stale]), "web01")["restore"]["h1"] == ["2"]
     running = hosts([stale], [{"name": "web01", "uuid": "uuid2"}])
-    assert plan_undelete(running, "web01")["restore"] == {"h1": [], "h2": []}
+    assert choose_entries(running, "web01")["restore"] == {"h1": [], "h2": []}

@@ -1,0 +1,47 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The summary at the end of a playbook."""
+
+from __future__ import annotations
+
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._summary import Change, changes_in, summary
+
+
+def plan(*entries):
+    return [{"name": name, "summary": text, "when": "now"} for name, text in entries]
+
+
+def test_lines_of_objects():
+    fleet = {
+        "plan": plan(("web01", "set memory 2GiB -> 4GiB"), ("new", "define VM"), ("new", "start"), ("bad", "start"))
+    }
+    fleet |= {"failed": True, "errors": {"bad": "no"}, "status": {"new": {"ip": "192.0.2.9"}}}
+    moved = {
+        "plan": plan(("db01", "migrate")),
+        "vms": [{"name": "db01", "migration": {"seconds": 41.0, "downtime_ms": 85}}],
+    }
+    changes = [
+        *changes_in("kvm_fleet", {}, fleet, "h1"),
+        *changes_in("kvm_migrate", {"destination": "h2"}, moved, "h1"),
+        *(
+            change
+            for host in ("h2", "h1")
+            for change in changes_in("kvm_pool", {}, {"plan": plan(("fast", "start"))}, host)
+        ),
+        *changes_in("kvm_host", {}, {"failed": True, "plan": [{"summary": "restart", "when": "now"}]}, "h3"),
+    ]
+    assert summary(changes, False, ["h3"]) == [
+        "web01: set memory 2GiB -> 4GiB",
+        "new: define VM; on h1 at 192.0.2.9",
+        "bad: failed, see above",
+        "db01: h1 -> h2, 41 s, downtime 85 ms",
+        "pool fast on h1, h2: start",
+        "Incomplete on h3: failed or unreachable, see above.",
+    ]
+
+
+def test_summary_is_short():
+    assert summary([], True) == ["No changes."]
+    lines = summary([Change(f"vm{number}", "", "start") for number in range(5000)], True)
+    assert (len(lines), lines[0][:11], lines[-1]) == (102, "Check mode.", "and 4900 more (see --diff)")
