@@ -54,13 +54,26 @@ class ActionModule(ActionBase):
         module, step = planner_module(name), arguments.get("step") or {}
         read = arguments.get("read") or f"__{role_of(module)}_read"
         clusters = play.clusters(module, read, arguments.get("results") or {}, step)
+        planner = getattr(module, function)
         if step:
-            clusters = [cluster for cluster in clusters if play.host in cluster.members]
-        else:
-            hosts = [host for cluster in clusters for host in cluster.hosts.values()]
-            refuse(play.problems([host.name for host in hosts], module))
-            refuse(host.facts.get("invalid", "") for host in hosts)
-        return [(cluster, getattr(module, function)(cluster)) for cluster in clusters]
+            return [(cluster, planner(cluster)) for cluster in clusters if play.host in cluster.members]
+
+        def plan(cluster: Cluster) -> Plan:
+            try:
+                refuse(play.problems(list(cluster.hosts), module))
+                refuse(host.facts.get("invalid", "") for host in cluster.hosts.values())
+                found: Plan = planner(cluster)
+            except KvmError as error:
+                if len(clusters) == 1:
+                    raise
+                # The failure of this task would also stop the other clusters.
+                first = cluster.first.name
+                return Plan(
+                    [Step("fail", messages={first: failure(error)["msg"]}, message=f"See the error of {first}.")]
+                )
+            return found
+
+        return [(cluster, plan(cluster)) for cluster in clusters]
 
     def _items(self, cluster: Cluster, plan: Plan) -> Iterator[dict[str, Any]]:
         """Yield the items of the loop that includes the steps.

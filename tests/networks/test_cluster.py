@@ -69,9 +69,8 @@ def check_traffic(guests: list[Vm], mtu: int) -> None:
 
 def test_error_on_one_host_changes_no_host(hosts: Hosts, original: dict[str, Any]) -> None:
     networks = [{"name": "web", "uplink": "{{ 'eth22' if inventory_hostname == 'h3' else 'eth2' }}"}]
-    first, *others = hosts.play({"kvm_cluster_networks": networks}, code=2).failures()
-    assert first == "Network 'web': h3 has no interface or uplink 'eth22'; did you mean 'eth2'?"
-    assert [message.startswith("No more hosts are changed, because h3 failed.") for message in others] == [True, True]
+    (message,) = hosts.play({"kvm_cluster_networks": networks}, code=2).failures()
+    assert message.startswith("h3: Network 'web': h3 has no interface or uplink 'eth22'; did you mean 'eth2'?")
     assert {host: hosts.state(host) for host in original} == original
 
 

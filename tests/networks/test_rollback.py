@@ -36,7 +36,7 @@ def test_wrong_address_is_rolled_back_and_stops_the_other_hosts(hosts: Hosts) ->
     first, *others = run.failures()
     print(first)
     assert first.startswith(f"h1: {UNREACHABLE}")
-    assert [message.startswith("No more hosts are changed, because h1 failed.") for message in others] == [True, True]
+    assert [message.startswith("No more hosts are changed, because h1 failed.") for message in others] == [True]
     assert {host: hosts.state(host) for host in before} == before
 
 

@@ -52,7 +52,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Cluster:
     cluster.run(install)
     assert "libvirt-daemon-system" in cluster.run(check)
     assert "libvirt" not in cluster.lab.exec("h1", "dpkg-query", "--show")
-    assert re.search(r"web01 running 192\.168\.122\.\d+", cluster.run(site))
+    assert re.search(r"web01: define VM .*; on h\d at 192\.168\.122\.\d+", cluster.run(site))
     assert cluster.vm_host() == "h1"
     cluster.run(migrate)
     # Job templates run with another home directory.

@@ -84,7 +84,7 @@ def test_all_problems_are_in_one_report(lab: Lab, tmp_path: Path) -> None:
     }
     (tmp_path / "hosts.json").write_text(json.dumps({"kvm_hosts": {"hosts": hosts}}))
     run = play("site", {}, f"--inventory={tmp_path}/hosts.json")
-    assert (run.code, run.changed) == (2, UNCHANGED), run.output
+    assert (run.code, set(run.changed.values())) == (2, {0}), run.output
     (report,) = [message for message in run.failures() if isinstance(message, list)]
     assert [line[: len(start)] for line, start in zip(report[1:], PROBLEMS, strict=False)] == list(PROBLEMS), report
     assert len(report[1:]) == len(PROBLEMS)

@@ -21,9 +21,9 @@ def is_used(settings: Facts) -> bool:
     return any(settings[name] for name in ("networks", "uplinks", "virtual_networks", "security_groups", "diagram"))
 
 
-def is_joint(_settings: Facts) -> bool:
-    """Return False, because the role also works batch by batch."""
-    return False
+def is_joint(settings: Facts, is_free: bool) -> bool:
+    """Return whether the hosts must run together. With the strategy free, all would change their interfaces at once."""
+    return is_free and bool(settings["networks"] or settings["uplinks"])
 
 
 def check(settings: Facts) -> Iterator[str]:

@@ -34,7 +34,7 @@ def check(settings: Facts) -> Iterator[str]:
         )
 
 
-def is_joint(settings: Facts) -> bool:
+def is_joint(settings: Facts, _is_free: bool) -> bool:
     """Return whether the hosts must run together. Pools that are not compared can be managed host by host."""
     return bool(_checked(settings))
 

@@ -23,8 +23,8 @@ def is_used(settings: Facts) -> bool:
     return bool(settings["templates"] or settings["only"])
 
 
-def is_joint(_settings: Facts) -> bool:
-    """Return False, because the role also works batch by batch."""
+def is_joint(_settings: Facts, _is_free: bool) -> bool:
+    """Return False, because the role also works host by host."""
     return False
 
 
@@ -110,10 +110,12 @@ def _names(entries: Sequence[Facts]) -> str:
 
 
 def _part(cluster: Cluster, host: Host) -> dict[str, Any]:
+    # With serial, the first host may be in another batch.
+    first = next(name for name in cluster.members if name not in (*cluster.dead, *cluster.outside))
     return {
         **host.facts["options"],
-        "indexes": host.facts["all" if host is cluster.first else "local"],
-        "peers": _peers(host.settings, host.name, cluster.first.name),
+        "indexes": host.facts["all" if host.name == first else "local"],
+        "peers": _peers(host.settings, host.name, first),
         "other_hosts": cluster.other_images(host.name),
     }
 

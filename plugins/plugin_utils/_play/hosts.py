@@ -80,8 +80,9 @@ class Play:
     def check_together(self, module: ModuleType) -> None:
         """Raise ValidationError if the hosts of the cluster do not run the tasks of a role at the same time."""
         waiting = self.active.intersection(self.members(self.host, module)).difference(self.batch)
-        is_joint = getattr(module, "is_joint", bool)(self.settings(self.host, module))
-        if str(self._task.get_play().strategy).endswith(_FREE) or (waiting and is_joint):
+        is_free = str(self._task.get_play().strategy).endswith(_FREE)
+        is_joint = getattr(module, "is_joint", lambda _settings, _is_free: True)
+        if (is_free or waiting) and is_joint(self.settings(self.host, module), is_free):
             name = "playbook" if role_of(module) == PLAYBOOKS else f"role {role_of(module)}"
             raise ValidationError(
                 f"The {name} plans for all hosts of a cluster, so they must run together. Remove 'serial' from the "

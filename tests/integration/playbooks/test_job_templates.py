@@ -77,7 +77,7 @@ def test_job_does_not_create_an_authority_in_its_container(jobs: Jobs, tmp_path:
     """AWX sets awx_job_id in each job."""
     job = jobs.run(name, {}, FIRST, SECOND, code=2, awx_job_id=1, kvm_ca_directory=str(tmp_path / "ca"))
     assert "(kvm_ca_host for the playbooks) to a persistent host" in " ".join(job.output.split())
-    assert (job.changed, (tmp_path / "ca").exists()) == ({FIRST: 0, SECOND: 0}, False)
+    assert (set(job.changed.values()), (tmp_path / "ca").exists()) == ({0}, False)
 
 
 def test_storage(jobs: Jobs, lab: Lab) -> None:

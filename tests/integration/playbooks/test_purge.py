@@ -76,10 +76,8 @@ def test_purge_requires_fleet_name_and_vm_list(lab: Lab, tmp_path: Path) -> None
     errors = errors_by_host(play("provision", common, f"--inventory={inventory}"))
     assert vms_by_host(lab) == {host: ["a", "b"] for host in lab.hosts}
     assert errors["h1"] == errors["h2"]
-    assert errors["h1"].startswith(
-        "kvm_purge requires kvm_fleet_name and kvm_vms, because it deletes VMs of that fleet"
-    )
-    assert errors["h3"].startswith(f"Fleet 't_purge_h3': a purge would delete 2 of its 2 VMs ({PREFIX}a, {PREFIX}b).")
+    assert "kvm_purge requires kvm_fleet_name and kvm_vms, because a purge deletes" in errors["h1"]
+    assert errors["h3"].startswith(f"Fleet 't_purge_h3': purge would delete all of its VMs ({PREFIX}a, {PREFIX}b);")
     assert "kvm_purge_all" in errors["h3"]
 
 
@@ -95,8 +93,7 @@ def test_purge_limit_applies_to_the_whole_fleet(lab: Lab) -> None:
     errors = errors_by_host(play("provision", variables))
     assert vms_by_host(lab) == {"h1": ["a"], "h2": ["b"], "h3": ["c"]}
     assert "<title>" not in lab.domain_xml("h1", f"{PREFIX}a")
-    assert errors.keys() == set(lab.hosts)
-    assert errors["h1"].startswith(f"Fleet '{FLEET}': a purge would delete 2 of its 3 VMs ({PREFIX}b, {PREFIX}c).")
+    assert errors["h1"].startswith(f"Fleet '{FLEET}': purge would delete 2 of its 3 VMs ({PREFIX}b, {PREFIX}c),")
     assert "kvm_purge_limit" in errors["h1"]
 
 

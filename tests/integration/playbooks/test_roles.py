@@ -134,7 +134,7 @@ def test_hosts_must_run_together(
     failed_run = run_playbook(file, {})
     assert set(failed_run.changed.values()) == {0}, failed_run.output
     (message,) = set(failed_run.failures())
-    assert message.startswith(f"The role {role} compares ")
+    assert message.startswith(f"The role {role} plans for all hosts")
 
 
 def test_unknown_cluster(site_run: Run) -> None:

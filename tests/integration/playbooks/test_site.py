@@ -250,7 +250,7 @@ def test_misspelled_options_and_variables(lab: Lab) -> None:
     variables = {"kvm_prallel": 4, "kvm_purge_limt": 9, "vm_fleet_paralel": 4, "storage_chek": False, "kvm_rack": 7}
     run = play("site", {"kvm_networks": [network], **vms, **variables}, "--tags", "networks")
     corrections = {"brigde": "bridge", "adress": "address", "memmory": "memory", "templat": "template"}
-    assert len(run.failures()) == len(lab.hosts)
+    assert len(run.failures()) == 1
     for wrong, right in corrections.items():
         assert f"unknown option '{wrong}'; did you mean '{right}'?" in run.failures()[0]
     misspelled = re.findall(r"Variable '(\w+)' does not exist; did you mean '(\w+)'\?", run.failures()[0])
@@ -263,8 +263,7 @@ def test_misspelled_options_and_variables(lab: Lab) -> None:
     assert all_objects(lab) == before
 
 
-def test_failed_shared_pool_does_not_stop_other_hosts(lab: Lab) -> None:
-    """Another host creates the pool instead."""
+def test_pool_that_one_host_refuses_is_created_on_no_host(lab: Lab) -> None:
     clean(lab)
     name = f"{PREFIX}shared"
     conflicting_pool = f"<pool type='logical'><name>{name}</name><source><name>{name}</name></source></pool>"
@@ -272,5 +271,4 @@ def test_failed_shared_pool_does_not_stop_other_hosts(lab: Lab) -> None:
     pools = {"kvm_pools": [{**pool, "type": "dir"} for pool in DATACENTER["kvm_pools"] if pool["name"] == name]}
     run = play("site", pools, "--tags", "pools")
     assert "is of type logical, which cannot be changed to dir" in " ".join(run.output.split())
-    hosts = [host for host, result in run.results("kvm_pool") if result.get("changed")]
-    assert sorted(hosts) == ["h2", "h3"], run.output
+    assert [host for host in lab.hosts if name in lab.names(host)["pools"]] == ["h1"], run.output

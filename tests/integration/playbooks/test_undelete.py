@@ -66,7 +66,7 @@ def test_purged_fleet_is_back_after_one_run(vms, lab, run_module):
     listed, unknown = play("undelete", {}, *LIST), play("undelete", {"kvm_select": f"{PREFIX}web01,typo"})
     checked = play("undelete", {}, *RESTORE, "--check")
     assert f"{PREFIX}db01: the VM was deleted on h3" in listed.output
-    assert "the trash has no VM for typo" in unknown.failures()[0]
+    assert "nothing matches 'typo'" in unknown.failures()[0]
     assert (checked.changed, vms[0].files()) == (dict.fromkeys(lab.hosts, 1), [])
 
     restored = play("undelete", {}, *RESTORE)
