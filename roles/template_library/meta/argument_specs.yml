@@ -47,8 +47,8 @@ argument_specs:
         elements: str
       template_library_peer_uris:
         description:
-          - libvirt URIs under which the hosts of the cluster reach each other, by host name, such as C({kvm1:)
-            C(qemu+ssh://root@10.0.1.11/system}). Use addresses in the migration network.
+          - libvirt URIs under which the hosts of the cluster reach each other, by host name, such as
+            C(qemu+ssh://root@10.0.1.11/system). Use addresses in the migration network.
           - If the first host of the cluster has a URI, only this host imports templates into local pools, and the other hosts copy them
             from there (C(peers) of M(kvmops.datacenter.kvm_template)). Otherwise, each host imports them.
         type: dict

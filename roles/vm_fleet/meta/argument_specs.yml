@@ -38,7 +38,7 @@ argument_specs:
         default: []
       vm_fleet_vm_pools:
         description:
-          - Pools of equal VMs, each with C(name), C(size), and the options of M(kvmops.datacenter.kvm_vm) for its VMs.
+          - Pools of identical VMs, each with C(name), C(size), and the options of M(kvmops.datacenter.kvm_vm) for its VMs.
           - Further options are C(prestarted), C(max_per_user), and C(stateful), see P(kvmops.datacenter.pool_vms#filter).
           - Inventory variable C(kvm_vm_pools).
         type: list

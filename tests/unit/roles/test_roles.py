@@ -95,13 +95,18 @@ def test_expressions_convert_text_to_the_type_of_the_option(role: str) -> None:
     assert [text for name, text in unconverted if text != f"{{{{ {name} }}}}"] == []
 
 
-def failure(directory: Path, role: str, variables: dict[str, Any], **play: Any) -> str:
-    """Return the output of a role that must fail on two hosts before it changes anything."""
+def output_of(
+    directory: Path, role: str, variables: dict[str, Any], code: int = 2, when: str = "true", **play: Any
+) -> str:
+    """Return the output of a role in check mode, on two hosts with the test driver of libvirt."""
     hosts = {
         name: {"ansible_connection": "local", "ansible_python_interpreter": sys.executable} for name in ("h1", "h2")
     }
     (directory / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts}}))
-    task = {"ansible.builtin.import_role": {"name": f"kvmops.datacenter.{role}", "rolespec_validate": False}}
+    task = {
+        "ansible.builtin.import_role": {"name": f"kvmops.datacenter.{role}", "rolespec_validate": False},
+        "when": when,
+    }
     values = {f"{role}_uri": "test:///default", **variables}
     (directory / "play.json").write_text(
         json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [task], "vars": values, **play}])
@@ -114,7 +119,7 @@ def failure(directory: Path, role: str, variables: dict[str, Any], **play: Any) 
         "--check",
     ]
     process = subprocess.run(command, input="", capture_output=True, text=True, check=False)
-    assert process.returncode == 2, process.stdout + process.stderr
+    assert process.returncode == code, process.stdout + process.stderr
     return " ".join(process.stdout.split())
 
 
@@ -129,7 +134,14 @@ def failure(directory: Path, role: str, variables: dict[str, Any], **play: Any) 
     ],
 )
 def test_checks_that_all_roles_share(tmp_path: Path, variables: Any, play: Any, message: str) -> None:
-    assert message in failure(tmp_path, "ha_watchdog", variables, **play)
+    assert message in output_of(tmp_path, "ha_watchdog", variables, **play)
+
+
+def test_condition_can_exclude_the_first_host(tmp_path: Path) -> None:
+    """A task with run_once is skipped for all hosts if it is skipped for the first one."""
+    variables = {"vm_fleet_hosts": ["h2"], "vm_fleet_vms": [{"name": "test", "title": "new"}]}
+    output = output_of(tmp_path, "vm_fleet", variables, 0, "inventory_hostname == 'h2'")
+    assert re.findall(r"changed: \[(\w+)\]", output) == ["h2"]
 
 
 AWX = {"awx_job_id": 1}

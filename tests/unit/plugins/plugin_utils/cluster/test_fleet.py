@@ -110,7 +110,7 @@ def test_selection_of_listed_vms(select, expected):
 
 
 def test_plan_has_no_options_of_vms():
-    secret = {"cloud_init": {"user_data": "hunter2"}}
+    secret = {"cloud_init": {"user_data": {"password": "hunter2"}}}
     specs, pools = [{"name": "a", "host": "h1", **secret}], [{"name": "desk", "size": 1, **secret}]
     plan = plan_fleet(fleet(specs, vm_pools=pools))
     assert "hunter2" not in repr(plan)
