@@ -20,7 +20,6 @@ from .._core.units import KIB
 from .files import read_text
 
 SYSTEM_URI = "qemu:///system"
-_LOCK_SECONDS = 900
 
 
 @contextmanager
@@ -57,7 +56,7 @@ def require_system(host: Hypervisor) -> None:
 @contextmanager
 def locked_system() -> Iterator[None]:
     """Wait for other runs that configure this machine. A module may still be running after Ansible was killed."""
-    with lock_objects("system", ["host configuration"], _LOCK_SECONDS):
+    with lock_objects("system", ["host configuration"]):
         yield
 
 

@@ -14,7 +14,7 @@ from typing import Any
 from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor, connect, libvirt_errors
-from ..._core.locks import lock_objects
+from ..._core.locks import lock_vms
 from ..._core.plan import Change, Outcome, Plan, Resource, converge, errors_of
 from ..._core.timeout import call_with_timeout
 from ..._xml.domain.metadata import read_metadata
@@ -158,7 +158,7 @@ def _facts(member: Member | None, timeout: int, host: Hypervisor, spec: HaSpec) 
 def converge_resources(host: Hypervisor, specs: Sequence[HaSpec], dry_run: bool, timeout: int) -> list[Outcome]:
     """Bring VMs to their desired state in the cluster, and wait for the cluster."""
     member = read_member(host)
-    with lock_objects(host.uri, [] if dry_run else [spec.name for spec in specs], timeout):
+    with lock_vms(host, [spec.name for spec in specs], dry_run):
         resource: Resource[HaSpec] = Resource(
             name=lambda spec: spec.name,
             plan=partial(_plan, Cluster(host, member)) if member else _plan_without_cluster,

@@ -17,7 +17,7 @@ from typing import Any
 
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
-from ..._core.locks import lock_objects
+from ..._core.locks import lock_vms
 from ..._storage.image.image import digests_of
 from ..._storage.image.image_info import PreparedImage
 from ..._storage.image.image_ref import ImageRef
@@ -171,7 +171,7 @@ def export_disk(host: Hypervisor, source: DiskSource, workdir: str, timeout: int
     with scratch_directory(workdir) as directory:
         names = [] if spec.pool else [spec.name]
         target = os.path.join(directory, "image.qcow2")
-        with lock_objects(host.uri, names, timeout):
+        with lock_vms(host, names, dry_run=False):
             current = inspect_disk(host, spec, None)
             # Sealing requires a second copy.
             require_space(directory, current.required_space * (2 if spec.seal else 1))

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..._core.errors import NotFoundError
 from ..._core.hypervisor import Hypervisor
-from ..._core.locks import lock_objects
+from ..._core.locks import lock_vms
 from ..._core.plan import Outcome, Plan, Resource, converge
 from ..._ha.vms.operation import Operation, with_cluster
 from ..._libvirt.domain_status import status_of
@@ -53,7 +53,6 @@ DISK_MOVE: Resource[DiskMoveSpec] = Resource(name=lambda spec: spec.name, plan=_
 
 def converge_moves(host: Hypervisor, specs: Sequence[DiskMoveSpec], dry_run: bool) -> list[Outcome]:
     """Move the disks of all VMs as requested, one VM after the other."""
-    names = [] if dry_run else [spec.name for spec in specs]
-    with lock_objects(host.uri, names, max((spec.timeout for spec in specs), default=0)):
+    with lock_vms(host, [spec.name for spec in specs], dry_run):
         resource = with_cluster(host, DISK_MOVE, lambda spec, _plan: Operation(pools=[m.pool for m in spec.moves]))
         return converge(host, resource, specs, dry_run)

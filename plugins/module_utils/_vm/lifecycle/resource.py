@@ -11,7 +11,7 @@ from typing import Any, Callable
 from ..._core.check_mode import assumed_option
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
-from ..._core.locks import lock_objects
+from ..._core.locks import lock_vms
 from ..._core.other_hosts import deletion_options
 from ..._core.plan import Outcome, Plan, Resource, converge, read_specs
 from ..._core.wait import wait_for
@@ -105,8 +105,7 @@ def converge_vms(
     check_list(specs)
     nics = [(nic.fields, spec.name) for spec in specs for nic in spec.devices.get("nics", ())]
     host.mac_owners = {**{nic["mac"]: vm for nic, vm in nics if "mac" in nic}, **host.mac_owners}
-    names = [] if dry_run else [spec.name for spec in specs]
-    with lock_objects(host.uri, names, max((spec.timeout for spec in specs), default=0)):
+    with lock_vms(host, [spec.name for spec in specs], dry_run):
         _check_uuids(host, specs)
         resource = with_ha(host, vm_resource(brief), skip_moved)
         return converge(host, resource, specs, dry_run, parallel, tuple(turn) if turn else None)

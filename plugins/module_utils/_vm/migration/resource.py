@@ -11,7 +11,7 @@ from contextlib import suppress
 from typing import Any
 
 from ..._core.hypervisor import Hypervisor
-from ..._core.locks import lock_objects
+from ..._core.locks import lock_vms
 from ..._core.plan import Outcome, Plan, Resource, converge
 from ..._ha.vms.operation import Operation, with_cluster
 from .job import Report, statistics
@@ -19,8 +19,6 @@ from .peer import peer, peers_of
 from .plan import MigrationPlanner
 from .spec import MigrationSpec
 from .state import find_vm
-
-_LOCK_SECONDS = 600
 
 
 def _facts(host: Hypervisor, spec: MigrationSpec) -> dict[str, Any]:
@@ -51,8 +49,7 @@ def converge_migrations(
     def elsewhere(spec: MigrationSpec) -> Plan | None:
         return Plan(spec.name) if find_vm(peer(host, spec.uri), spec.name) else None
 
-    names = [] if dry_run else [spec.name for spec in specs]
-    with lock_objects(host.uri, names, _LOCK_SECONDS), peers_of(host):
+    with lock_vms(host, [spec.name for spec in specs], dry_run), peers_of(host):
         return converge(host, with_cluster(host, resource, operation, elsewhere), specs, dry_run, parallel)
 
 

@@ -13,7 +13,7 @@ from typing import Any
 
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
-from ..._core.locks import lock_objects
+from ..._core.locks import lock_vms
 from ..._core.plan import Outcome, Resource, converge, errors_of
 from ..._ha.vms.operation import Operation, with_cluster
 from ..._storage.usage.state import refresh
@@ -21,8 +21,6 @@ from ..lifecycle.snapshots import read_snapshots, snapshot_facts
 from .create import pauses, stale_pools
 from .plan import SnapshotPlanner
 from .spec import FROZEN, REVERTED, SnapshotSpec
-
-_LOCK_SECONDS = 600
 
 
 def _facts(host: Hypervisor, spec: SnapshotSpec) -> dict[str, Any]:
@@ -50,8 +48,7 @@ def converge_snapshots(
     resource: Resource[SnapshotSpec] = Resource(
         name=lambda spec: spec.vm, plan=lambda host, spec: SnapshotPlanner(host, spec, now).plan(), facts=_facts
     )
-    names = [] if dry_run else [spec.vm for spec in specs]
-    with lock_objects(host.uri, names, _LOCK_SECONDS):
+    with lock_vms(host, [spec.vm for spec in specs], dry_run):
         guarded = resource
         if any(spec.state != FROZEN for spec in specs):
             guarded = with_cluster(host, resource, lambda spec, _plan: _operation(host, spec))

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
-from ..._core.locks import lock_objects
+from ..._core.locks import lock_vms
 from ..._core.plan import Outcome, Plan, Resource, converge
 from ..._storage.usage.state import active_pools, find_volume
 from ..._storage.usage.trash import VM, VOLUME, Part
@@ -21,7 +21,6 @@ from .plan import is_name_taken, plan_restore
 from .state import Entry, read_entries
 
 LISTED, RESTORED, ABSENT = "listed", "restored", "absent"
-_LOCK_SECONDS = 600
 
 
 def trash_options() -> dict[str, Any]:
@@ -54,8 +53,8 @@ def converge_trash(host: Hypervisor, params: Mapping[str, Any], dry_run: bool) -
     resource: Resource[Entry] = Resource(
         lambda entry: f"{entry.name} ({entry.id})", plan, lambda _host, entry: entry.facts()
     )
-    vms = [entry.name for entry in selected if entry.kind == VM and state != LISTED and not dry_run]
-    with lock_objects(host.uri, vms, _LOCK_SECONDS):
+    vms = [entry.name for entry in selected if entry.kind == VM and state != LISTED]
+    with lock_vms(host, vms, dry_run):
         outcomes = converge(host, resource, selected, dry_run)
     if state == ABSENT and not dry_run:
         tidy(host)

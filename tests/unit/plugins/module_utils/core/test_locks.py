@@ -36,6 +36,7 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Return the path of the lock file."""
     path = tmp_path / "lock"
     monkeypatch.setattr(locks, "lock_file", lambda: str(path))
+    monkeypatch.setattr(locks, "_SECONDS", 0.1)
     return path
 
 
@@ -71,7 +72,7 @@ def test_a_vm_is_locked_unless_in_check_mode(lock_process: subprocess.Popen[str]
     with connect("test:///default") as connected:
         host, specs = Hypervisor(connected.connection, "test:///"), [VmSpec("web01", "absent", timeout=0)]
         assert [outcome.error for outcome in converge_vms(host, specs, dry_run=True)] == [None]
-        message = r"^'web01' is locked by another run that did not finish within 0 s; "
+        message = r"^'web01' is locked by another run that did not finish within 0\.1 s; "
         with pytest.raises(WaitTimeoutError, match=message):
             converge_vms(host, specs, dry_run=False)
 
@@ -104,7 +105,7 @@ def test_locks_are_released_after_the_block(file: Path) -> None:
 @pytest.mark.parametrize(("name", "output"), [("web01", ""), ("web02", "held\n")])
 def test_locks_are_exclusive(file: Path, name: str, output: str) -> None:
     command = [sys.executable, "-c", LOCK_PROCESS.replace("LOCK_EX", "LOCK_SH | fcntl.LOCK_NB"), str(file), name]
-    with lock_objects("test:///", ["web01"], 0):
+    with lock_objects("test:///", ["web01"]):
         assert subprocess.run(command, input="", capture_output=True, text=True, check=False).stdout == output
 
 
@@ -124,5 +125,5 @@ def test_each_user_has_a_separate_lock_file(user: int, path: str, monkeypatch: p
 
 def can_lock(uri: str, names: list[str]) -> bool:
     """Lock and release objects. Raise WaitTimeoutError if another process has locked one."""
-    with lock_objects(uri, names, 0.1):
+    with lock_objects(uri, names):
         return True
