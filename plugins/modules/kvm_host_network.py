@@ -18,6 +18,8 @@ description:
     confirms.
   - Existing configuration files are not edited. If an interface becomes a port of a bond or a bridge, its addresses,
     routes, and name servers move there.
+  - A change that would remove or interrupt an address or an interface of Corosync is refused, also in check mode,
+    because the cluster would fence the host. Take the host out of the cluster first.
   - Networks and uplinks of earlier runs stay until they are listed with the state V(absent).
   - The module must run as root on the host. The role C(kvmops.datacenter.cluster_networking) also installs packages,
     creates the libvirt networks, and verifies the result.

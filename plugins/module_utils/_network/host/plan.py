@@ -19,6 +19,7 @@ from ..._system.distributions import host_family
 from ..._system.files import changed_file, deleted_files
 from ..._system.machine import apply_plan, locked_system, require_system
 from . import netplan, nmstate, trial
+from .cluster_links import check_links, read_links
 from .facts import host_facts, libvirt_networks
 from .interfaces import Interface, Interfaces, differences, retained
 from .layout import Layout
@@ -74,6 +75,8 @@ def _plan(host: Hypervisor, params: Mapping[str, Any], dry_run: bool) -> Plan:
     facts["libvirt_networks"] = libvirt_networks(layout, [*old_spec.networks.values(), *params["networks"]])
     facts["package_manager"] = host_family().package_manager
     changes = _changes(host, backend, layout, old, live, params["timeout"])
+    if any(isinstance(change, trial.StartTrial) for change in changes):
+        check_links(params["host"], read_links(host), old, new, live)
     skipped = [name for name in layout.spec.networks if name not in layout.endpoints]
     warnings = [f"network '{name}' is skipped, because the host does not have its uplink" for name in skipped]
     if backend is netplan and not os.path.isdir("/run/systemd/resolve"):

@@ -72,6 +72,12 @@ def read_interfaces(host: Hypervisor) -> Interfaces:
     return interfaces
 
 
+def read_addresses(host: Hypervisor) -> dict[str, str]:
+    """Return the interface of each address with its prefix length, including leased ones."""
+    links = _query(host, "ip", "address")
+    return {f"{item['local']}/{item['prefixlen']}": link["ifname"] for link in links for item in link["addr_info"]}
+
+
 def _query(host: Hypervisor, program: str, *arguments: str) -> list[dict[str, Any]]:
     return list(json.loads(host.run([program, "-json", *arguments]) or "[]"))
 
