@@ -44,7 +44,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 node:
-  description: The C(name) of the host in the cluster, and the C(vms) that leave it. Empty without a cluster.
+  description: The C(name) of the host in the inventory, and the C(vms) that leave it. Empty without a cluster.
   returned: success
   type: dict
 plan:

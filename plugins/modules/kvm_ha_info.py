@@ -13,6 +13,7 @@ author:
   - KVM Ops (@kvmops)
 description:
   - Return the hosts, the VMs, and the recent failures of the Pacemaker cluster. Any host of the cluster can answer.
+  - Hosts have the names that they had in the inventory at the last run of the role C(ha_watchdog).
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.info_attributes
@@ -40,7 +41,7 @@ cluster:
   type: dict
   contains:
     node:
-      description: Name of this host in the cluster.
+      description: Name of this host in the inventory.
       type: str
     quorum:
       description: Whether this host is in the majority.

@@ -12,9 +12,11 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.drill.plan import Drill, check_options, choose_hosts
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.drill.report import side_effects, time_line
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.drill.window import require_window
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.member import Member
 from lxml import etree
 
 SUNDAY = datetime(2027, 1, 31, 1, 30)
+MEMBER = Member("h2", "", {"h1": {"host": "h1"}, "h2": {"host": "h2"}})
 STATUS = """<result>
 <summary><current_dc with_quorum="true"/><cluster_options stonith-enabled="true" maintenance-mode="false"/></summary>
 <nodes><node name="h1" online="true"/><node name="h2" online="true" standby="false"/></nodes>
@@ -73,9 +75,9 @@ def test_options_must_match_the_failure(options: dict[str, str], message: str) -
     ],
 )
 def test_cluster_must_be_healthy(old: str, new: str, message: str) -> None:
-    assert choose_hosts(etree.fromstring(STATUS), {"host": None, "vm": "a"}) == ("h1", "h2")
+    assert choose_hosts(etree.fromstring(STATUS), MEMBER, {"host": None, "vm": "a"}) == ("h1", "h2")
     with pytest.raises(ValidationError, match=message):
-        choose_hosts(etree.fromstring(STATUS.replace(old, new)), {"host": None, "vm": "a"})
+        choose_hosts(etree.fromstring(STATUS.replace(old, new)), MEMBER, {"host": None, "vm": "a"})
 
 
 @pytest.mark.parametrize(
@@ -87,5 +89,20 @@ def test_cluster_must_be_healthy(old: str, new: str, message: str) -> None:
     ],
 )
 def test_side_effects(failure: str, expected: list[str]) -> None:
-    events = time_line({("fenced", "h3"): (3, "h3"), ("fenced", "h1"): (1, "h1"), ("started", "a"): (2, "h2")}, 0)
+    events = time_line(
+        Drill(failure, "h1", "h2", {"a": 1}),
+        {("fenced", "h3"): (3, "h3"), ("fenced", "h1"): (1, "h1"), ("started", "a"): (2, "h2")},
+        0,
+    )
     assert side_effects(Drill(failure, "h1", "h2", {"a": 1}), events) == [f"unexpected: {text}" for text in expected]
+
+
+def test_a_renamed_host_has_its_name_in_the_inventory() -> None:
+    member = Member("h2", "", {"h1": {"host": "kvm1"}, "h2": {"host": "kvm2"}})
+    assert choose_hosts(etree.fromstring(STATUS), member, {"host": "kvm1", "vm": None}) == ("h1", "h2")
+    with pytest.raises(ValidationError, match="choose one of: kvm1, kvm2"):
+        choose_hosts(etree.fromstring(STATUS), member, {"host": "kvm9", "vm": None})
+    drill = Drill("power", "h1", "h2", {"a": 1}, name_of=member.name_of)
+    events = time_line(drill, {("fenced", "h1"): (1, "h1"), ("started", "a"): (2, "h2")}, 0)
+    assert [(event["name"], event["host"]) for event in events] == [("kvm1", "kvm1"), ("a", "kvm2")]
+    assert (drill.summary, side_effects(drill, events)) == ("turn off the power of kvm1", [])

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import combinations
 from typing import Any
 
@@ -36,6 +36,12 @@ class Layout:
     def removed_nodes(self) -> list[str]:
         return [self.nodes[name] for name in self.settings["remove"]]
 
+    def names_of(self, nodes: Iterable[str]) -> str:
+        """Return the names of nodes in the inventory, as text."""
+        names = {node: peer.get("host", node) for node, peer in self.leader["peers"].items()}
+        names.update({node: name for name, node in self.nodes.items()})
+        return ", ".join(sorted(names.get(node, node) for node in nodes))
+
     @property
     def has_quorum_device(self) -> bool:
         return bool(self.config.find("quorum").find("device").values)
@@ -60,6 +66,7 @@ def compute_layout(reports: Sequence[Report]) -> Layout:
     known = {peer.get("host"): node for node, peer in leader["peers"].items()}
     nodes = {name: known.get(name, name) for name in settings["remove"]}
     nodes.update({report["name"]: _node_name(report, config, leader) for report in reports})
+    refuse(list(_shared_nodes(nodes)))
     for name, report in members.items():
         _set_node(config, nodes[name], report)
     removed = [nodes[name] for name in settings["remove"]]
@@ -70,7 +77,7 @@ def compute_layout(reports: Sequence[Report]) -> Layout:
     )
     _set_quorum(config, settings["quorum_device"], timeouts)
     layout = Layout(settings, members, nodes, leader, config, timeouts)
-    refuse([*_removal_problems(layout, reports), *_membership_problems(layout, reports)] or [*_shape_problems(config)])
+    refuse([*_removal_problems(layout, reports), *_membership_problems(layout, reports)] or [*_shape_problems(layout)])
     refuse([*_quorum_device_problems(layout), *_property_problems(layout)])
     return layout
 
@@ -93,13 +100,22 @@ def _new_config(name: str) -> Section:
 
 
 def _node_name(report: Report, config: Section, leader: Report) -> str:
-    """Return the name that a host has in the cluster. In an adopted cluster, it may differ from the inventory."""
+    """Return the name that a host has in the cluster. It differs from the inventory after a renaming or an adoption."""
     nodes, own = nodes_of(config), {*report["addresses"], report["default_address"]}
-    names = [report["name"], report["hostname"], report["hostname"].partition(".")[0]]
+    names = [report.get("node"), report["name"], report["hostname"], report["hostname"].partition(".")[0]]
     for name, node in nodes.items():
         if any(own.intersection(leader["resolved"].get(link, ())) for link in links_of(node).values()):
             names.append(name)
     return str(next((name for name in names if name in nodes or name in leader["nodes"]), report["name"]))
+
+
+def _shared_nodes(nodes: Mapping[str, str]) -> Iterator[str]:
+    for first, second in combinations(nodes, 2):
+        if nodes[first] == nodes[second]:
+            yield (
+                f"{first} and {second} would both be the node {nodes[first]} of Pacemaker, which keeps its name if a "
+                "host is renamed; give the new host another name, or remove the duplicate from the inventory."
+            )
 
 
 def _set_node(config: Section, name: str, report: Report) -> None:
@@ -195,7 +211,7 @@ def _membership_problems(layout: Layout, reports: Sequence[Report]) -> Iterator[
     if missing:
         yield (
             f"Corosync can only be {'changed' if before else 'set up'} on all hosts together, but these have failed or "
-            f"are not part of this run: {', '.join(sorted(missing))}; run the play for all hosts, or remove a lost one "
+            f"are not part of this run: {layout.names_of(missing)}; run the play for all hosts, or remove a lost one "
             "with the playbook retire."
         )
     if not (before and after) or missing:
@@ -204,14 +220,14 @@ def _membership_problems(layout: Layout, reports: Sequence[Report]) -> Iterator[
     moving = [name for name in before ^ after if name in after or layout.leader["nodes"].get(name, {}).get("online")]
     if moving and len(before ^ after) > 1:
         yield (
-            f"Only one host can join or leave in a run, but these would: {', '.join(sorted(before ^ after))}; exclude "
+            f"Only one host can join or leave in a run, but these would: {layout.names_of(before ^ after)}; exclude "
             "all but one of them with --limit, or change the inventory in steps."
         )
-    offline = sorted(name for name in before & after if not layout.leader["nodes"].get(name, {}).get("online"))
+    offline = [name for name in before & after if not layout.leader["nodes"].get(name, {}).get("online")]
     if offline and (before != after or current.find("quorum") != layout.config.find("quorum")):
         yield (
-            f"The votes cannot be changed while these hosts are offline or have no quorum: {', '.join(offline)}; run "
-            "'pcs cluster start' on them."
+            f"The votes cannot be changed while these hosts are offline or have no quorum: {layout.names_of(offline)}; "
+            "run 'pcs cluster start' on them."
         )
 
 
@@ -240,8 +256,8 @@ def _property_problems(layout: Layout) -> Iterator[str]:
         yield "sbd would not reset a host without quorum; run 'pcs property unset no-quorum-policy'."
 
 
-def _shape_problems(config: Section) -> Iterator[str]:
-    links = {name: links_of(node) for name, node in nodes_of(config).items()}
+def _shape_problems(layout: Layout) -> Iterator[str]:
+    links = {layout.names_of([name]): links_of(node) for name, node in nodes_of(layout.config).items()}
     if len(links) == 1:
         yield "A cluster needs at least two hosts; add a host, or set kvm_ha_state to absent for all hosts."
     for first, second in combinations(links, 2):

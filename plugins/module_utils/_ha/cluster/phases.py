@@ -90,8 +90,10 @@ def _inspect(host: Hypervisor, params: Params, dry_run: bool, warnings: list[str
             f"{text} Check mode continues, because an earlier play may correct this." for text in report["problems"]
         ]
         report["problems"] = []
+    nodes = {peer.get("host"): node for node, peer in report["peers"].items()}
     for name in params["remove"] if dry_run else ():
-        if any([report["nodes"].get(name, {}).pop("resources", None), report["defined"].pop(name, None)]):
+        node = nodes.get(name, name)
+        if any([report["nodes"].get(node, {}).pop("resources", None), report["defined"].pop(node, None)]):
             warnings.append(f"{name} must be evacuated first. Check mode continues, because an earlier play may do so.")
     return report
 
@@ -129,8 +131,8 @@ def _require_fencing(layout: Layout, dry_run: bool) -> list[str]:
 
 
 def _warnings(layout: Layout) -> list[str]:
-    missing = sorted(set(nodes_of(layout.config)) - set(layout.nodes.values()))
-    warnings = [f"{node} is not part of this run. It stays a member, and was not checked." for node in missing]
+    missing = [layout.names_of([node]) for node in nodes_of(layout.config) if node not in layout.nodes.values()]
+    warnings = [f"{name} is not part of this run. It stays a member, and was not checked." for name in missing]
     warnings += [
         f"{name} has no connection to the quorum device; start corosync-qnetd there, and allow TCP port {PORT}."
         for name, report in layout.members.items()

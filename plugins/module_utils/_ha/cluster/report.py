@@ -69,6 +69,7 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
     is_member, leaves = is_cluster(config), name in params["remove"]
     listed = [address for node in nodes_of(config).values() for address in links_of(node).values()]
     listed += filter(None, [quorum_address(config), params["quorum_device"]])
+    membership = json.loads(read_text(MEMBER_FILE) or "{}")
     report = {
         "name": name,
         "hostname": socket.gethostname(),
@@ -78,7 +79,8 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
         "default_address": _default_address(params),
         "resolved": {address: resolve(address) for address in listed},
         "peer": {"host": name, "uri": params["peer_uri"], "address": params["migration_address"] or ""},
-        "peers": json.loads(read_text(MEMBER_FILE) or "{}").get("peers", {}),
+        "node": membership.get("node") if is_member else None,
+        "peers": membership.get("peers", {}),
         "memory": memory("MemTotal") // MIB - params["reserved_memory"],
         "watchdog": params["watchdog"],
         "directory": _shared_directory(),

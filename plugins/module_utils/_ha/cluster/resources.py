@@ -83,7 +83,7 @@ def plan_resources(current: Any, layout: Layout, devices: Sequence[Device]) -> I
     problems = sorted(set(_overloads(desired, layout)) - set(_overloads(current, layout)))
     if problems:
         raise ValidationError(" ".join(problems))
-    before, after = dict(_settings(current)), dict(_settings(desired))
+    before, after = dict(_settings(current, layout)), dict(_settings(desired, layout))
     public = {name for device in devices for name in device["options"]} | {"pcmk_host_list", "pcmk_delay_base"}
     public -= {name for device in devices for name in device["secrets"] or ()}
     entries = []
@@ -138,8 +138,9 @@ def _overloads(configuration: Any, layout: Layout) -> Iterator[str]:
         for name, amount in used.items():
             if amount > int(values_of(node, "utilization").get(name, 0)):
                 yield (
-                    f"{node.get('uname')}: Pacemaker would stop resources, because they use more '{name}' than the "
-                    "node has; set kvm_ha_placement to default, or for hv_memory, reduce kvm_ha_reserved_memory."
+                    f"{layout.names_of([node.get('uname')])}: Pacemaker would stop resources, because they use more "
+                    f"'{name}' than the node has; set kvm_ha_placement to default, or for hv_memory, reduce "
+                    "kvm_ha_reserved_memory."
                 )
 
 
@@ -149,16 +150,17 @@ def _displayed(value: Any, public: set[str]) -> Any:
     return {name: text if name in public or name == "agent" else HIDDEN for name, text in value.items()}
 
 
-def _settings(configuration: Any) -> Iterator[tuple[str, Any]]:
+def _settings(configuration: Any, layout: Layout) -> Iterator[tuple[str, Any]]:
     """Yield the names and values of everything that `configure` changes."""
     for name, value in values_of(configuration, "crm_config/cluster_property_set").items():
         yield f"property {name}", value
     for node in configuration.iterfind("nodes/node"):
-        yield f"memory for VMs on {node.get('uname')}", values_of(node, "utilization").get("hv_memory")
+        name = layout.names_of([node.get("uname")])
+        yield f"memory for VMs on {name}", values_of(node, "utilization").get("hv_memory")
     for item in configuration.iterfind("resources/primitive[@class='stonith']"):
         yield f"fence device {item.get('id')}", {"agent": item.get("type"), **values_of(item, "instance_attributes")}
     for item in configuration.iterfind("fencing-topology/fencing-level"):
-        yield f"fencing level {item.get('index')} of {item.get('target')}", item.get("devices")
+        yield f"fencing level {item.get('index')} of {layout.names_of([item.get('target', '')])}", item.get("devices")
     for item in configuration.iterfind("constraints/rsc_location"):
         yield f"constraint {item.get('id')}", item.get("node")
 

@@ -100,7 +100,7 @@ def sbd_properties(configuration: Any, layout: Layout) -> dict[str, object]:
     if not is_diskless(layout):
         return {PROPERTY: None}
     value = f"{layout.timeouts.msgwait}s"
-    unchecked = ", ".join(sorted(set(nodes_of(layout.config)) - set(layout.nodes.values())))
+    unchecked = layout.names_of(set(nodes_of(layout.config)) - set(layout.nodes.values()))
     if unchecked and value not in configuration.xpath("crm_config/*/nvpair[@name=$name]/@value", name=PROPERTY):
         raise ValidationError(f"The cluster cannot rely on sbd before {unchecked} runs it; run the play for all hosts.")
     return {PROPERTY: value, "stonith-enabled": True}

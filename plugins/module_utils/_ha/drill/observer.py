@@ -100,7 +100,7 @@ class Observer:
         for phase, name, _identifier in _history(status, self._drill) - self._old_history:
             self.record("detected", name)
             self.record(phase, name)
-        return cluster_problems(status)
+        return cluster_problems(status, self._drill.name_of)
 
     def missing(self) -> list[str]:
         """Return what must still happen to the VMs and the host."""
@@ -110,8 +110,8 @@ class Observer:
         if is_lost or drill.failure == "qemu":
             expected += [("started", vm, f"{vm} was not started again") for vm in drill.vms]
         if is_lost:
-            expected.append(("fenced", drill.host, f"{drill.host} was not fenced"))
-            expected.append(("returned", drill.host, f"{drill.host} has not returned"))
+            expected.append(("fenced", drill.host, f"{drill.name} was not fenced"))
+            expected.append(("returned", drill.host, f"{drill.name} has not returned"))
         elif drill.failure == "libvirtd":
             expected.append(("reconnected", drill.host, "libvirt was not started again"))
         elif drill.failure == "link":

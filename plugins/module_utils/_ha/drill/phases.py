@@ -36,7 +36,8 @@ def run_phase(host: Hypervisor, params: Mapping[str, Any], dry_run: bool) -> dic
     if member is None:
         raise not_a_member(host)
     drill, nodes = plan_drill(host, member, params), sorted(member.peers)
-    result = {"observer": member.node == drill.observer, "nodes": nodes, "summary": drill.summary}
+    names = sorted(map(member.name_of, nodes))
+    result = {"observer": member.node == drill.observer, "nodes": names, "summary": drill.summary}
     if params["phase"] == "prepare":
         # A host often cannot reach its own BMC.
         check_devices(host, nodes[nodes.index(member.node) - 1])
@@ -54,7 +55,9 @@ def run_phase(host: Hypervisor, params: Mapping[str, Any], dry_run: bool) -> dic
 def _run(host: Hypervisor, member: Member, drill: Drill, switches: Sequence[Device], timeout: int) -> dict[str, Any]:
     """Cause the failure in a thread, because a fence agent may take longer than the detection."""
     with Observer(host, drill, hypervisor_uris(host, member)) as observer, ThreadPoolExecutor(1) as executor:
-        wait_for(observer.is_ready, max(timeout, 60), f"{member.node} did not reach libvirt on all hosts")
+        wait_for(
+            observer.is_ready, max(timeout, 60), f"{member.name_of(member.node)} did not reach libvirt on all hosts"
+        )
         date, begin = datetime.now().astimezone(), time.monotonic()
         power_off = partial(turn_off, host, drill.host, switches, partial(observer.has, "detected"))
         caused = executor.submit(power_off if switches else partial(fire, host, drill))
@@ -72,7 +75,7 @@ def _run(host: Hypervisor, member: Member, drill: Drill, switches: Sequence[Devi
         problems.insert(0, str(caused.exception()))
     if drill.failure == "power" and observer.has("detected"):
         begin = observer.last_answer
-    events = time_line(dict(observer.events), begin)
+    events = time_line(drill, dict(observer.events), begin)
     problems += side_effects(drill, events)
     if drill.failure == "qemu" and not problems:
         # The drill must not count for max_restarts.

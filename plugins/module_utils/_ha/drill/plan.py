@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
+from functools import partial
+from typing import Any, Callable
 
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
@@ -19,7 +20,7 @@ from ..cluster.quorum_device import is_connected
 from ..cluster.resources import delayed_nodes
 from ..vms.cib import read_cib, read_status
 from ..vms.definition import read_vms
-from ..vms.member import Member
+from ..vms.member import Member, host_name
 from ..vms.state import Status
 
 _PROBLEMS = {
@@ -36,7 +37,10 @@ _PROBLEMS = {
 
 @dataclass(frozen=True)
 class Drill:
-    """A failure on `host`. `vms` has the domain ID of each affected VM. `agents` are those whose guest answers."""
+    """A failure on `host`. `vms` has the domain ID of each affected VM. `agents` are those whose guest answers.
+
+    `host` and `observer` are nodes, and `name_of` returns their names in the inventory.
+    """
 
     failure: str
     host: str
@@ -46,14 +50,20 @@ class Drill:
     devices: Sequence[str] = ()
     interfaces: Sequence[str] = ()
     duration: int = 0
+    name_of: Callable[[str], str] = str
+
+    @property
+    def name(self) -> str:
+        """Return the name of the failing host in the inventory."""
+        return self.name_of(self.host)
 
     @property
     def summary(self) -> str:
         return {
-            "qemu": f"kill QEMU of {', '.join(self.vms)} on {self.host}",
-            "libvirtd": f"kill the libvirt daemon of {self.host}",
-            "power": f"turn off the power of {self.host}",
-            "link": f"disconnect {', '.join(self.interfaces)} of {self.host} for {self.duration} s",
+            "qemu": f"kill QEMU of {', '.join(self.vms)} on {self.name}",
+            "libvirtd": f"kill the libvirt daemon of {self.name}",
+            "power": f"turn off the power of {self.name}",
+            "link": f"disconnect {', '.join(self.interfaces)} of {self.name} for {self.duration} s",
         }[self.failure]
 
 
@@ -68,32 +78,38 @@ def check_options(params: Mapping[str, Any]) -> None:
             raise ValidationError(f"The failure '{failure}' {problem} kvm_drill_{name}.")
 
 
-def cluster_problems(status: Any) -> list[str]:
+def cluster_problems(status: Any, name_of: Callable[[str], str]) -> list[str]:
     """Return why a cluster is not healthy, from the XML of crm_mon."""
-    return [text.format(**node.attrib) for path, text in _PROBLEMS.items() for node in status.xpath(path)]
+    return [
+        text.format(id=node.get("id"), name=name_of(node.get("name", "")))
+        for path, text in _PROBLEMS.items()
+        for node in status.xpath(path)
+    ]
 
 
 def hypervisor_uris(host: Hypervisor, member: Member) -> dict[str, str]:
     return {**{node: peer["uri"] for node, peer in member.peers.items()}, member.node: host.uri}
 
 
-def choose_hosts(xml: Any, params: Mapping[str, Any]) -> tuple[str, str]:
+def choose_hosts(xml: Any, member: Member, params: Mapping[str, Any]) -> tuple[str, str]:
     """Return the failing host and the observer. Raise ValidationError if the cluster may not survive the drill."""
-    status, problems = Status(xml), cluster_problems(xml)
+    status, problems = Status(xml), cluster_problems(xml, member.name_of)
     if problems:
         raise ValidationError(f"The cluster is not ready for a drill: {', '.join(problems)}; see 'pcs status'.")
-    failing = params["host"] or next(iter(status.hosts_of(params["vm"])), None)
+    failing = member.node_of(params["host"]) if params["host"] else next(iter(status.hosts_of(params["vm"])), None)
     if failing is None:
         raise ValidationError(f"VM '{params['vm']}' does not run in the cluster; choose a running VM with 'ha'.")
     if failing not in status.nodes:
-        raise ValidationError(f"Host '{failing}' is not in the cluster; choose one of: {', '.join(status.nodes)}.")
+        names = ", ".join(map(member.name_of, status.nodes))
+        raise ValidationError(f"Host '{failing}' is not in the cluster; choose one of: {names}.")
     others = [node for node in status.nodes if node != failing and status.takes_vms(node)]
     if not others:
-        raise ValidationError(f"No host can take over from {failing}; end the standby of another host first.")
+        name = member.name_of(failing)
+        raise ValidationError(f"No host can take over from {name}; end the standby of another host first.")
     return failing, min(others)
 
 
-def check_split(config: Section, configuration: Any, failing: str) -> None:
+def check_split(config: Section, configuration: Any, failing: str, name_of: Callable[[str], str] = str) -> None:
     """Raise ValidationError unless the other of two hosts survives when they lose their connection."""
     nodes, quorum = nodes_of(config), config.find("quorum")
     if len(nodes) != 2:
@@ -106,7 +122,9 @@ def check_split(config: Section, configuration: Any, failing: str) -> None:
         first = {None: min, "lowest": min, "highest": max}.get(rule)
         survivors = {by_id.get(first(by_id, key=int) if first else str(rule), "")}
     if survivors == {failing}:
-        raise ValidationError(f"{failing} would fence the other host, because it wins a tie; choose that host.")
+        raise ValidationError(
+            f"{name_of(failing)} would fence the other host, because it wins a tie; choose that host."
+        )
     if survivors != set(nodes) - {failing}:
         raise ValidationError("Either host could fence the other; set pcmk_delay_base for the device of one host.")
 
@@ -117,13 +135,13 @@ def _check_survivors(host: Hypervisor, configuration: Any, failing: str, failure
     if failure in ("power", "link") and quorum_address(config) and not is_connected(host):
         raise ValidationError("The quorum device does not vote, so the drill could stop all VMs; repair it first.")
     if failure == "link":
-        check_split(config, configuration, failing)
+        check_split(config, configuration, failing, partial(host_name, host))
 
 
 def plan_drill(host: Hypervisor, member: Member, params: Mapping[str, Any]) -> Drill:
     """Return the drill. Raise ValidationError if it would stop a VM that the cluster does not start again."""
-    failing, observer = choose_hosts(read_status(host), params)
-    configuration = read_cib(host).find("configuration")
+    failing, observer = choose_hosts(read_status(host), member, params)
+    name, configuration = member.name_of(failing), read_cib(host).find("configuration")
     _check_survivors(host, configuration, failing, params["failure"])
     with connect(hypervisor_uris(host, member)[failing]) as peer:
         active = peer.connection.listAllDomains(libvirt.VIR_CONNECT_LIST_DOMAINS_ACTIVE)
@@ -131,12 +149,13 @@ def plan_drill(host: Hypervisor, member: Member, params: Mapping[str, Any]) -> D
         vms = {domain.name(): domain.ID() for domain in domains}
         agents = [domain.name() for domain in domains if agent_responds(domain)]
     if params["vm"] and not vms:
-        raise ValidationError(f"VM '{params['vm']}' has just stopped on {failing}; wait until it runs again.")
+        raise ValidationError(f"VM '{params['vm']}' has just stopped on {name}; wait until it runs again.")
     unprotected = sorted(set(vms) - set(read_vms(configuration)))
     if unprotected and params["failure"] != "libvirtd":
         raise ValidationError(
-            f"{failing} runs VMs that the cluster would not start again ({', '.join(unprotected)}); migrate or stop "
+            f"{name} runs VMs that the cluster would not start again ({', '.join(unprotected)}); migrate or stop "
             "them first."
         )
     devices = configuration.xpath("resources//primitive[@class='stonith']/@id")
-    return Drill(params["failure"], failing, observer, vms, agents, devices, params["interfaces"], params["duration"])
+    link = params["interfaces"], params["duration"]
+    return Drill(params["failure"], failing, observer, vms, agents, devices, *link, member.name_of)

@@ -12,6 +12,7 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.wait import wait_for
 from ..cluster.fencing import PREFIX, Device, call_agent, other_devices
 from ..vms.cib import read_cib, values_of
+from ..vms.member import host_name
 
 _SECONDS = 60
 _PUBLIC = ("ip", "ipport", "plug", "lanplus", "cipher", "power_wait")
@@ -39,7 +40,8 @@ def check_devices(host: Hypervisor, node: str) -> None:
         errors[name] = "its monitor failed" if host.run_unchecked(["stonith_admin", "--query", name])[0] else ""
     for name, error in errors.items():
         if error:
-            raise ValidationError(f"Fence device {name} of {node} does not work ({error}); repair it before the drill.")
+            device = f"Fence device {name} of {host_name(host, node)}"
+            raise ValidationError(f"{device} does not work ({error}); repair it before the drill.")
 
 
 def power_switches(host: Hypervisor, node: str) -> Sequence[Device]:
@@ -54,22 +56,24 @@ def power_switches(host: Hypervisor, node: str) -> Sequence[Device]:
         if switches:
             return switches
     raise ValidationError(
-        f"{node} has no device in kvm_ha_fence_devices that controls its power; add one, or use the failure 'link'."
+        f"{host_name(host, node)} has no device in kvm_ha_fence_devices that controls its power; add one, or use the "
+        "failure 'link'."
     )
 
 
 def turn_off(host: Hypervisor, node: str, switches: Sequence[Device], is_detected: Callable[[], bool]) -> None:
     """Turn off a node. If the cluster does not lose it, the devices control another machine, which is turned on."""
+    name = host_name(host, node)
     for device in switches:
         problem = call_agent(host, device, node, _SECONDS, "off")
         if problem:
-            raise KvmError(f"Fence device {device['id']} did not turn off {node} ({problem}); check its power.")
+            raise KvmError(f"Fence device {device['id']} did not turn off {name} ({problem}); check its power.")
     try:
         wait_for(is_detected, _detection_seconds(host) + _SECONDS, "")
     except WaitTimeoutError as error:
         failures = " ".join(filter(None, (call_agent(host, device, node, _SECONDS, "on") for device in switches)))
         raise KvmError(
-            f"{node} is still running, so its fence device has turned off another machine "
+            f"{name} is still running, so its fence device has turned off another machine "
             f"({failures or 'it was turned on again'}); correct kvm_ha_fence_devices."
         ) from error
 

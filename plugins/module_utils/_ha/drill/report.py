@@ -23,17 +23,22 @@ _EVENTS = {
 }
 
 
-def time_line(events: Mapping[tuple[str, str], tuple[float, str]], begin: float) -> list[dict[str, Any]]:
+def time_line(drill: Drill, events: Mapping[tuple[str, str], tuple[float, str]], begin: float) -> list[dict[str, Any]]:
     """Return the events in their order, with the seconds since the failure."""
     return [
-        {"seconds": round(moment - begin, 1), "phase": phase, "name": name, "host": host}
+        {
+            "seconds": round(moment - begin, 1),
+            "phase": phase,
+            "name": name if name in drill.vms else drill.name_of(name),
+            "host": drill.name_of(host),
+        }
         for (phase, name), (moment, host) in sorted(events.items(), key=lambda event: event[1][0])
     ]
 
 
 def side_effects(drill: Drill, events: Sequence[Mapping[str, Any]]) -> list[str]:
     """Return the events that the failure must not cause."""
-    may_be_fenced = drill.host if drill.failure in ("power", "link") else None
+    may_be_fenced = drill.name if drill.failure in ("power", "link") else None
     return [
         f"unexpected: {_EVENTS[event['phase']].format(**event)}"
         for event in events
@@ -49,7 +54,7 @@ def report(drill: Drill, date: datetime, events: Sequence[Mapping[str, Any]], pr
         f"# Failover drill: {'failed' if problems else 'passed'}",
         "",
         f"- Time: {date:%Y-%m-%d %H:%M:%S %Z}",
-        f"- Observed from: {drill.observer}",
+        f"- Observed from: {drill.name_of(drill.observer)}",
         f"- VMs: {', '.join(vms) or 'none'}",
         f"- Tested fence devices: {', '.join(drill.devices) or 'none'}",
         *(f"- Problem: {problem}" for problem in problems),

@@ -44,7 +44,7 @@ def failure_script(host: Hypervisor, drill: Drill) -> str:
     for name in drill.interfaces:
         if name not in usable:
             raise ValidationError(
-                f"{drill.host} has no interface '{name}' with an address; choose from: {', '.join(usable)}."
+                f"{drill.name} has no interface '{name}' with an address; choose from: {', '.join(usable)}."
             )
     # An interface that is set down loses its routes, and Corosync does not treat this like a broken cable.
     names = ", ".join(map(json.dumps, drill.interfaces))

@@ -11,7 +11,7 @@ import tempfile
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from graphlib import CycleError, TopologicalSorter
-from typing import Any
+from typing import Any, Callable
 
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
@@ -20,7 +20,7 @@ from ..._storage.usage.image_links import Link, links_of
 from ..._storage.usage.image_names import read_mounts, shared_name
 from ..._storage.usage.named_images import named_images
 from ..._xml.xml import parse_xml, to_xml
-from .definition import ClusterVm, related
+from .definition import NODE_LISTS, ClusterVm, related
 from .state import Status
 
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*")
@@ -38,13 +38,13 @@ def refuse(vm: str, problems: Iterable[str]) -> None:
         raise ValidationError(f"VM '{vm}' with high availability: it {text}.")
 
 
-def option_problems(vm: ClusterVm, vms: Mapping[str, ClusterVm]) -> Iterator[str]:
+def option_problems(vm: ClusterVm, vms: Mapping[str, ClusterVm], name_of: Callable[[str], str] = str) -> Iterator[str]:
     """Check the options of a VM against each other, and against those of the other VMs."""
     for name in (vm.name, *vm.start_after, *vm.keep_with, *vm.keep_apart):
         if not _NAME.fullmatch(name):
             yield f"uses the name '{name}', which Pacemaker does not support; use letters, digits, '_', '.', and '-'"
     for node in sorted({*vm.prefer} & {*vm.avoid}):
-        yield f"both prefers and avoids {node}; remove it from one list"
+        yield f"both prefers and avoids {name_of(node)}; remove it from one list"
     together, apart = ({*getattr(vm, name), *related(vm, vms, name)} for name in ("keep_with", "keep_apart"))
     for other in sorted(together & apart - {vm.name}):
         yield f"is kept both with and apart from '{other}'; correct keep_with or keep_apart of these VMs"
@@ -54,27 +54,28 @@ def option_problems(vm: ClusterVm, vms: Mapping[str, ClusterVm]) -> Iterator[str
         yield f"would wait for itself ({' -> '.join(error.args[1])}); correct start_after"
 
 
-def node_problems(options: Mapping[str, Any], nodes: Collection[str]) -> Iterator[str]:
+def node_problems(options: Mapping[str, Any], status: Status) -> Iterator[str]:
     """Check that the options name only hosts of the cluster."""
-    for option in ("prefer", "avoid"):
+    for option in NODE_LISTS:
         for node in options.get(option, ()):
-            if node not in nodes:
-                yield f"has the unknown host '{node}' in {option}; choose from {', '.join(nodes)}"
+            if node not in status.nodes:
+                names = ", ".join(map(status.name_of, status.nodes))
+                yield f"has the unknown host '{node}' in {option}; choose from {names}, or run the playbook ha first"
 
 
 def move_problems(
     vm: ClusterVm, node: str, companions: Collection[str], vms: Mapping[str, ClusterVm], status: Status
 ) -> Iterator[str]:
     """Check that the cluster would leave a running VM on another node. `companions` move with it."""
-    source = status.hosts_of(vm.name)
+    source, name = status.hosts_of(vm.name), status.name_of(node)
     taken = {host: other for other in related(vm, vms, "keep_apart") for host in status.hosts_of(other)}
     # If no host is free, the VM must still be able to leave for a maintenance.
     has_choice = any(status.takes_vms(host) for host in status.nodes.keys() - {*taken, *source, *vm.avoid})
     reasons = {
         "has the option 'migrate: false'; stop it first": not vm.migrate,
-        f"avoids {node}; choose another host": node in vm.avoid,
-        f"cannot move to {node}, which is offline or in standby; choose another host": not status.takes_vms(node),
-        f"is kept apart from '{taken.get(node)}' on {node}; choose another host": node in taken and has_choice,
+        f"avoids {name}; choose another host": node in vm.avoid,
+        f"cannot move to {name}, which is offline or in standby; choose another host": not status.takes_vms(node),
+        f"is kept apart from '{taken.get(node)}' on {name}; choose another host": node in taken and has_choice,
     }
     yield from filter(reasons.get, reasons)
     for other in related(vm, vms, "keep_with"):

@@ -17,7 +17,8 @@ from ..._core.dataclass import dataclass
 from ..._core.libs import etree
 from .cib import child, set_values, values_of
 
-LISTS = ("prefer", "avoid", "start_after", "keep_with", "keep_apart")
+NODE_LISTS = ("prefer", "avoid")
+LISTS = (*NODE_LISTS, "start_after", "keep_with", "keep_apart")
 _PRIMITIVES = "resources/primitive[@provider='kvmops'][@type='VirtualDomain']"
 _HOLD, _CONSTRAINT = "kvmops-hold.", "kvmops-vm."
 # Scores. A preference never moves a running VM, but an affinity does if the VM can be migrated.

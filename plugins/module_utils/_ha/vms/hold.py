@@ -95,7 +95,8 @@ class Coordinator(Generic[Spec]):
             plan = self._elsewhere(spec)
             if plan is None or plan.changes:
                 place = "is being changed" if vm.held_by else "is"
-                raise ValidationError(f"VM '{name}' of the cluster {place} on {node}; run the task on that host.")
+                other = self._cluster.member.name_of(node)
+                raise ValidationError(f"VM '{name}' of the cluster {place} on {other}; run the task on that host.")
             self._skipped.add(name)
             return plan
         if vm:
@@ -167,7 +168,7 @@ class Coordinator(Generic[Spec]):
                 for outcome in own:
                     expected = self._jobs[outcome.name].destination or self._node
                     moved = set(status.hosts_of(outcome.name)) - {expected, self._node if outcome.error else ""}
-                    outcome.plan.warnings += [f"the cluster has moved it to {node}." for node in moved]
+                    outcome.plan.warnings += [f"the cluster has moved it to {status.name_of(node)}." for node in moved]
 
     def _hold(self, outcomes: Sequence[Outcome]) -> None:
         if not outcomes:

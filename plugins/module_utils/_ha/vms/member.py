@@ -19,11 +19,23 @@ AGENT = "/usr/lib/ocf/resource.d/kvmops/VirtualDomain"
 
 @dataclass(frozen=True)
 class Member:
-    """This host as a node. `directory` has the records of the VMs, and `peers` the `uri` of each node."""
+    """This host as a node. `directory` has the records of the VMs, and `peers` the `uri` and the `host` of each node.
+
+    A node keeps its name if its host is renamed in the inventory. Pacemaker and the records have the names of nodes.
+    Options, results, and messages have those of the inventory.
+    """
 
     node: str
     directory: str
     peers: Mapping[str, Mapping[str, str]]
+
+    def name_of(self, node: str) -> str:
+        """Return the name of a node in the inventory."""
+        return self.peers.get(node, {}).get("host", node)
+
+    def node_of(self, name: str) -> str:
+        """Return the node of a host in the inventory. Other names are not changed, so that of a node also works."""
+        return next((node for node in self.peers if self.name_of(node) == name), name)
 
     def host_of(self, uuid: str) -> str:
         """Return the node on which a VM is defined, according to its record."""
@@ -38,6 +50,12 @@ def read_member(host: Hypervisor) -> Member | None:
     """Return the membership, or None if the hypervisor is in no cluster, or on another machine."""
     values = read_membership(host)
     return None if values is None else Member(values["node"], values["directory"], values["peers"])
+
+
+def host_name(host: Hypervisor, node: str) -> str:
+    """Return the name of a node in the inventory."""
+    member = read_member(host)
+    return member.name_of(node) if member else node
 
 
 def not_a_member(host: Hypervisor) -> NotFoundError:

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from dataclasses import field, replace
 from functools import cached_property
-from typing import Any
+from typing import Any, Callable
 
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
@@ -18,7 +18,7 @@ from ..._core.plan import Change, PlanEntry
 from ..._core.units import MIB, libvirt_bytes
 from .checks import node_problems, option_problems, refuse, simulate
 from .cib import edit_cib
-from .definition import ClusterVm, read_vms, write_vms
+from .definition import NODE_LISTS, ClusterVm, read_vms, write_vms
 from .member import Member, run_agent
 from .spec import HaSpec
 from .state import Status, current_status, foreign_vms, last_known_cib
@@ -31,6 +31,7 @@ class UpdateResource(Change):
     name: str
     before: ClusterVm | None
     after: ClusterVm | None
+    name_of: Callable[[str], str] = field(default=str, repr=False, compare=False)
 
     @property
     def summary(self) -> str:
@@ -49,12 +50,17 @@ class UpdateResource(Change):
             return [PlanEntry("remove from the cluster", "ha", "enabled", None)]
         entries = [] if self.before else [PlanEntry("add to the cluster, without autostart", "ha", None, "enabled")]
         for name, value in self.values.items():
-            old, new = self.before and _shown(getattr(self.before, name)), _shown(value)
+            old, new = self.before and self._shown(name, getattr(self.before, name)), self._shown(name, value)
             if name == "held_by":
                 entries.append(PlanEntry("return to the cluster after an interrupted run", "ha.held_by", old, None))
             elif name not in ("uuid", "memory") or (self.before and len(self.values) == 1):
                 entries.append(PlanEntry(f"set ha.{name} {f'{old} -> ' if old else ''}{new}", f"ha.{name}", old, new))
         return entries
+
+    def _shown(self, name: str, value: Any) -> str:
+        if isinstance(value, tuple):
+            return f"[{', '.join(map(self.name_of, value) if name in NODE_LISTS else value)}]"
+        return self.name_of(value) if name == "held_by" else str(value).lower()
 
     def apply(self, host: Hypervisor) -> None:
         if self.before is None:
@@ -67,10 +73,6 @@ class UpdateResource(Change):
 def assumed_update(spec: HaSpec) -> UpdateResource:
     """Return the change for check mode if earlier tasks would create the cluster or the VM."""
     return UpdateResource(spec.name, None, ClusterVm(spec.name, "", **spec.options))
-
-
-def _shown(value: Any) -> str:
-    return f"[{', '.join(value)}]" if isinstance(value, tuple) else str(value).lower()
 
 
 def commit(host: Hypervisor, updates: Sequence[UpdateResource]) -> None:
@@ -117,13 +119,17 @@ class Cluster:
 
         `starts` is set if the module starts the VM, which the cluster may have stopped for lack of memory.
         """
-        update = UpdateResource(name, self.vms.get(name), desired and replace(desired, **options))
+        nodes = {
+            key: tuple(dict.fromkeys(map(self.member.node_of, options[key]))) for key in options.keys() & NODE_LISTS
+        }
+        desired = desired and replace(desired, **{**options, **nodes})
+        update = UpdateResource(name, self.vms.get(name), desired, self.member.name_of)
         if update.values == {} and not starts:
             return update
-        refuse(name, node_problems(update.values or {}, self.status.nodes))
+        refuse(name, node_problems(update.values or {}, self.status))
         cib = copy.deepcopy(self._planned)
         if update.after:
-            refuse(name, option_problems(update.after, read_vms(cib.find("configuration"))))
+            refuse(name, option_problems(update.after, read_vms(cib.find("configuration")), self.member.name_of))
         write_vms(cib.find("configuration"), {name: update.values})
         self._check_capacity(update, cib, starts or not (update.before and update.before.state == "running"))
         self._planned = cib

@@ -48,7 +48,8 @@ def _new_vm(cluster: Cluster, name: str) -> ClusterVm | None:
     host, domain = cluster.host, cluster.host.domain(name)
     cluster.check_not_foreign(name)
     if domain is None:
-        host.assume(NotFoundError(f"VM '{name}' does not exist on {cluster.member.node}; add it on its host."))
+        here = cluster.member.name_of(cluster.member.node)
+        host.assume(NotFoundError(f"VM '{name}' does not exist on {here}; add it on its host."))
         return None
     xml = parse_xml(domain.XMLDesc(_INACTIVE))
     record = read_metadata(xml)
@@ -67,7 +68,7 @@ def _new_vm(cluster: Cluster, name: str) -> ClusterVm | None:
 def _still_runs(member: Member, vm: ClusterVm) -> bool:
     """Return whether the node that holds a VM answers, and runs it. A node is not fenced if it leaves the cluster."""
 
-    @libvirt_errors(vm.held_by)
+    @libvirt_errors(member.name_of(vm.held_by))
     def is_active() -> bool:
         with connect(member.peers[vm.held_by]["uri"]) as peer:
             domain = peer.domain(vm.name)
@@ -82,15 +83,16 @@ def _unheld(cluster: Cluster, vm: ClusterVm, spec: HaSpec) -> ClusterVm:
     """Return a VM that no module changes. If its host has failed during a change, only the user can decide this."""
     if not vm.held_by:
         return vm
+    holder = cluster.member.name_of(vm.held_by)
     is_lost = not cluster.status.nodes.get(vm.held_by, {}).get("online")
     # On this host, the lock of the VM excludes a running task.
     has_left = vm.held_by == cluster.member.node != cluster.member.host_of(vm.uuid)
     if spec.options.get("maintenance") is False and (is_lost or has_left):
         if is_lost and _still_runs(cluster.member, vm):
-            refuse(vm.name, [f"still runs on {vm.held_by}; run 'pcs cluster start' there, and repeat the task there"])
+            refuse(vm.name, [f"still runs on {holder}; run 'pcs cluster start' there, and repeat the task there"])
         return replace(vm, held_by="")
     raise ValidationError(
-        f"VM '{vm.name}' is being changed on {vm.held_by}; wait for that task, or run it again if it was interrupted. "
+        f"VM '{vm.name}' is being changed on {holder}; wait for that task, or run it again if it was interrupted. "
         "If the host is lost, set 'maintenance: false' to continue with the definition from before that task."
     )
 
@@ -100,7 +102,8 @@ def _removal(cluster: Cluster, vm: ClusterVm) -> UpdateResource:
     node = cluster.member.host_of(vm.uuid)
     is_here = node == cluster.member.node and cluster.host.domain(vm.name) is not None
     if not (is_here or (cluster.status.hosts_of(vm.name) == [node] and cluster.status.takes_vms(node))):
-        refuse(vm.name, [f"is stopped on {node}; remove it on that host, or if it is lost there, start it first"])
+        name = cluster.member.name_of(node)
+        refuse(vm.name, [f"is stopped on {name}; remove it on that host, or if it is lost there, start it first"])
     return cluster.plan_update(vm.name, None, {})
 
 

@@ -15,7 +15,7 @@ from ..._core.wait import wait_for
 from .checks import simulate
 from .cib import child, edit_cib, read_cib, set_values
 from .definition import read_vms
-from .member import read_member, run_agent
+from .member import host_name, read_member, run_agent
 from .state import Status, current_status, wait_until_idle
 
 
@@ -54,7 +54,7 @@ def _joined(host: Hypervisor, node: str, timeout: int) -> Status:
             return None
         return status if status.nodes.get(node, {}).get("online") else None
 
-    return wait_for(poll, timeout, f"{node} did not join the cluster (see 'pcs status')", interval=1)
+    return wait_for(poll, timeout, f"{host_name(host, node)} did not join the cluster (see 'pcs status')", interval=1)
 
 
 def _check(host: Hypervisor, change: SetStandby) -> list[str]:
@@ -66,7 +66,7 @@ def _check(host: Hypervisor, change: SetStandby) -> list[str]:
     stranded = [f"'{name}'" for name in names if after.hosts_of(name) in ([], [change.node])]
     if stranded:
         raise ValidationError(
-            f"Without {change.node}, the cluster has no host for {', '.join(stranded)}; check "
+            f"Without {host_name(host, change.node)}, the cluster has no host for {', '.join(stranded)}; check "
             "the options avoid and maintenance, and the memory of the other hosts, or stop these VMs."
         )
     return names
@@ -91,11 +91,12 @@ def converge_standby(host: Hypervisor, standby: bool | None, dry_run: bool, time
         return Outcome(host.uri, Plan(host.uri))
     node, change = member.node, SetStandby(member.node, bool(standby))
     before = current_status(host) if standby or dry_run else _joined(host, node, timeout)
-    outcome = Outcome(node, Plan(node, [] if standby in (None, before.nodes[node]["standby"]) else [change]))
+    name = member.name_of(node)
+    outcome = Outcome(name, Plan(name, [] if standby in (None, before.nodes[node]["standby"]) else [change]))
     vms = _check(host, change) if standby else []
     if not dry_run:
         with errors_of([outcome]):
             outcome.plan.apply(host)
             outcome.plan.warnings += _complete(host, node, vms, before, timeout)
-    outcome.facts = {"name": node, "vms": [name for name in vms if node in before.hosts_of(name)]}
+    outcome.facts = {"name": name, "vms": [vm for vm in vms if node in before.hosts_of(vm)]}
     return outcome

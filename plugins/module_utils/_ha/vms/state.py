@@ -9,26 +9,27 @@ import re
 import time
 from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, Callable
 
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.wait import wait_for
 from ..._xml.xml import parse_xml
 from .cib import read_cib, read_status, values_of
-from .definition import ClusterVm, is_true, read_vms, resource_id
-from .member import Member
+from .definition import NODE_LISTS, ClusterVm, is_true, read_vms, resource_id
+from .member import Member, host_name
 from .spec import OPTIONS
 
 _SAVED_CIB = Path("/var/lib/pacemaker/cib/cib.xml")
 
 
 class Status:
-    """The output of crm_mon."""
+    """The output of crm_mon. `name_of` returns the name of a node in the inventory."""
 
-    def __init__(self, xml: Any) -> None:
-        self._xml = xml
+    def __init__(self, xml: Any, name_of: Callable[[str], str] = str) -> None:
+        self._xml, self.name_of = xml, name_of
         self.coordinator: str = xml.xpath("string(summary/current_dc/@name)")
         self.has_quorum = is_true(xml.xpath("string(summary/current_dc/@with_quorum)"))
         self.in_maintenance = is_true(xml.xpath("string(summary/cluster_options/@maintenance-mode)"))
@@ -59,7 +60,7 @@ class Status:
             {
                 "resource": failure.get("op_key").rpartition(f"_{failure.get('task')}_")[0],
                 "action": failure.get("task"),
-                "host": failure.get("node"),
+                "host": self.name_of(failure.get("node")),
                 "reason": failure.get("exitreason") or failure.get("exitstatus"),
                 "time": failure.get("last-rc-change"),
             }
@@ -74,7 +75,7 @@ class Status:
 
 def current_status(host: Hypervisor) -> Status:
     """Return the status. Raise ValidationError if this host must not change the cluster."""
-    status = Status(read_status(host))
+    status = Status(read_status(host), partial(host_name, host))
     if not status.has_quorum:
         raise ValidationError(
             "This host has no quorum, so other hosts may run the VMs of the cluster; check 'pcs status', and bring "
@@ -134,18 +135,19 @@ def vm_facts(vm: ClusterVm, status: Status, member: Member) -> dict[str, Any]:
     with suppress(KvmError):
         node = node or member.host_of(vm.uuid)
     options = {name: getattr(vm, name) for name in OPTIONS}
-    current = {"state": status.state_of(vm.name), "desired_state": vm.state, "host": node}
-    return {"name": vm.name, **current, "held_by": vm.held_by or None, **options}
+    options.update({name: tuple(map(member.name_of, options[name])) for name in NODE_LISTS})
+    current = {"state": status.state_of(vm.name), "desired_state": vm.state, "host": node and member.name_of(node)}
+    return {"name": vm.name, **current, "held_by": member.name_of(vm.held_by) or None, **options}
 
 
 def cluster_facts(host: Hypervisor, member: Member) -> dict[str, Any]:
     """Return the result of kvm_ha_info."""
-    status, vms = Status(read_status(host)), read_vms(read_cib(host).find("configuration"))
+    status, vms = Status(read_status(host), member.name_of), read_vms(read_cib(host).find("configuration"))
     return {
-        "node": member.node,
+        "node": member.name_of(member.node),
         "quorum": status.has_quorum,
         "maintenance": status.in_maintenance,
-        "nodes": status.nodes,
+        "nodes": {member.name_of(node): values for node, values in status.nodes.items()},
         "vms": {name: vm_facts(vm, status, member) for name, vm in sorted(vms.items())},
         "failures": status.failures(),
     }

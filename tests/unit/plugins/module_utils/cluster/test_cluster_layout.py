@@ -212,3 +212,19 @@ def test_two_hosts_cannot_have_the_same_bmc() -> None:
     fencing.validate_targets([{**DEVICE, "agent": "fence_virsh", "host": host} for host in ("h1", "h2")])
     with pytest.raises(ValidationError, match="h1 and h2 have the same device fence_ipmilan"):
         fencing.validate_targets([DEVICE, {**DEVICE, "host": "h2"}])
+
+
+def test_renamed_hosts_keep_their_nodes_even_if_they_swap_names() -> None:
+    hosts = reports("123", "123")
+    for report, name in zip(hosts, ("h2", "h1", "kvm3")):
+        report.update(node=report["name"], name=name, hostname=name)
+    layout = compute_layout(hosts)
+    assert layout.nodes == {"h2": "h1", "h1": "h2", "kvm3": "h3"}
+    assert (layout.config.text(), layout.names_of(["h3"])) == (hosts[0]["config"], "kvm3")
+
+
+def test_a_new_host_cannot_take_the_node_of_a_renamed_one() -> None:
+    hosts = reports("1234", "123", last={"name": "h3"})
+    hosts[2].update(node="h3", name="kvm3")
+    with pytest.raises(ValidationError, match="kvm3 and h3 would both be the node h3"):
+        compute_layout(hosts)
