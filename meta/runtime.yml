@@ -36,6 +36,21 @@ action_groups:
     - kvm_volume_info
 
 plugin_routing:
+  modules:
+    kvm_image_info:
+      action_plugin: kvmops.datacenter.kvm_host_info
+    kvm_media_info:
+      action_plugin: kvmops.datacenter.kvm_host_info
+    kvm_network_info:
+      action_plugin: kvmops.datacenter.kvm_host_info
+    kvm_pool_info:
+      action_plugin: kvmops.datacenter.kvm_host_info
+    kvm_template_info:
+      action_plugin: kvmops.datacenter.kvm_host_info
+    kvm_vm_info:
+      action_plugin: kvmops.datacenter.kvm_host_info
+    kvm_volume_info:
+      action_plugin: kvmops.datacenter.kvm_host_info
   filter:
     from_catalogue:
       redirect: kvmops.datacenter.resolve_images
