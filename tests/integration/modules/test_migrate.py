@@ -147,8 +147,8 @@ def test_stopped_vm_moves_with_its_firmware_variables_and_tpm(vm: Vm) -> None:
     result = assert_success(migrate(vm))
     assert [line["summary"] for line in result["plan"]] == [
         "migrate to h2 (stopped, copies vda, vdz)",
-        f"delete volume {vm.name}-root.qcow2 of pool default",
-        f"delete volume {vm.name}-seed.iso of pool default",
+        f"remove volume default/{vm.name}-root.qcow2 from this host after its copy to h2",
+        f"remove volume default/{vm.name}-seed.iso from this host after its copy to h2",
     ]
     moved = check_location(vm, DESTINATION, state=5)
     assert state_digests(moved) == before

@@ -43,8 +43,13 @@ class CompleteMigration(Change):
         return f"remove the VM from this host{''.join(f', and volume {volume}' for volume in self.volumes)}"
 
     def lines(self) -> Sequence[PlanEntry]:
-        """Return the deleted volumes. The definition is part of the migration."""
-        return [entry for deletion in self._deletions() for entry in deletion.lines()]
+        """Return the volumes that the VM takes with it. The definition is part of the migration."""
+        return [self._moved(volume, deletion) for deletion in self._deletions() for volume in deletion.volume_refs]
+
+    def _moved(self, volume: str, deletion: DeleteVolumes) -> PlanEntry:
+        summary = f"remove volume {volume} from this host after its copy to {self.spec.host}"
+        trash = volume.partition("/")[0] if deletion.deletion else ""
+        return PlanEntry(summary, f"volume {volume}", "on this host", f"copied to {self.spec.host}", trash=trash)
 
     def _deletions(self) -> list[DeleteVolumes]:
         vm = self.spec.name

@@ -52,7 +52,15 @@ def plan_revert(host: Hypervisor, vm: VmWithSnapshots, name: str, plan: Plan) ->
     if volumes and has_state_files(vm.state.config) and not why_no_trash(host, volumes[0].pool):
         state = f"{volumes[0].pool}/{new.name(volumes[0].pool, '', STATE_SUFFIX)}"
     listed, files = tuple(images.unneeded()), tuple(images.volume_refs(images.files))
-    return RevertSnapshot(vm.state.name, name, overlays, listed, start, stacks, files, state, abandoned), images
+    lost = discarded(snapshot, vm.state.active or vm.state.power == "saved")
+    return RevertSnapshot(vm.state.name, name, overlays, listed, start, stacks, files, state, abandoned, lost), images
+
+
+def discarded(snapshot: Snapshot, has_memory: bool) -> str:
+    """Return what a VM loses with a revert to a snapshot. `has_memory` is set if it runs, or is saved."""
+    parts = [*(f"disk {target}" for target in snapshot.disks), "the configuration"]
+    changes = f"all changes of {', '.join(parts[:-1])}{' and ' * (len(parts) > 1)}{parts[-1]}"
+    return f"{changes} since {snapshot.created:%Y-%m-%d %H:%M} UTC{', and the current memory' * has_memory}"
 
 
 def _require_snapshot(vm: VmWithSnapshots, name: str) -> Snapshot:

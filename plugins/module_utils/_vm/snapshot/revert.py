@@ -49,7 +49,7 @@ class RevertSnapshot(Change):
     `start` is set if the VM runs now, or has run when an interrupted run has begun to revert it. `stacks` has the
     overlays that the images in the definition of the snapshot get, by path, from the bottom to the top. `state` is the
     volume with which the current firmware variables and TPM state go to the trash. `abandoned` has the images in that
-    definition that their backing images replace.
+    definition that their backing images replace. `discarded` describes what the VM loses.
     """
 
     vm: str
@@ -61,6 +61,7 @@ class RevertSnapshot(Change):
     files: tuple[str, ...] = ()
     state: str = ""
     abandoned: Mapping[str, tuple[str, str]] = field(default_factory=dict)
+    discarded: str = ""
 
     @property
     def summary(self) -> str:
@@ -68,7 +69,7 @@ class RevertSnapshot(Change):
 
     @property
     def difference(self) -> tuple[str, Any, Any]:
-        return "snapshot", None, self.name
+        return "content", f"discarded: {self.discarded}", f"snapshot {self.name}"
 
     @property
     def reason(self) -> str:

@@ -36,7 +36,7 @@ def vm(state: tuple[int, int]) -> VmOnHost:
     return found
 
 
-COMPLETE = ["delete volume a-root.qcow2 of pool default"]
+COMPLETE = ["remove volume default/a-root.qcow2 from this host after its copy to h2"]
 CLEAN_UP = "clean up h2 after an interrupted migration: delete default/a-root.qcow2"
 RESUME = "resume the VM, which an interrupted migration has paused"
 CONTINUE = "resume the migration to h2, which was interrupted during post-copy"
