@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from ..plugin_utils._action import ModuleAction
+from ..plugin_utils._module_progress import VmAction
 
 
-class ActionModule(ModuleAction):
-    """Records the changes for the summary of a playbook."""
+class ActionModule(VmAction):
+    """Shows the progress of waits, and records the changes for the summary of a playbook."""

@@ -64,11 +64,19 @@ attributes:
     membership: [kvmops.datacenter.kvm]
 """
 
+    PROGRESS = r"""
+options:
+  progress_file:
+    description: Temporary file on the host for the progress. Set by Ansible, which shows it on the control node.
+    type: path
+"""
+
     QUERY = r"""
 options:
   query:
     description:
       - JMESPath expression to apply to the returned objects. The result is returned as RV(result).
+      - Ansible then only shows RV(result). A registered variable also has the other return values.
       - Sizes can be compared with other sizes, such as C(memory > '4GiB'), and with numbers of bytes.
       - Requires C(python3-jmespath) on the host.
     type: str

@@ -97,6 +97,7 @@ extends_documentation_fragment:
   - kvmops.datacenter.assume_present
   - kvmops.datacenter.deletion.hosts
   - kvmops.datacenter.kvm.connection
+  - kvmops.datacenter.kvm.progress
   - kvmops.datacenter.kvm.attributes
   - kvmops.datacenter.kvm.actiongroup
 seealso:
@@ -198,6 +199,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     connection_options,
     module_result,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.progress import progress_in, progress_option
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.purge import check_moved, specs_to_purge
@@ -213,7 +215,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.re
 
 def main() -> None:
     module = KvmModule(
-        argument_spec={**fleet_options(), **connection_options()},
+        argument_spec={**fleet_options(), **progress_option(), **connection_options()},
         supports_check_mode=True,
         required_if=[("purge", True, ["fleet"])],
     )
@@ -225,7 +227,10 @@ def main() -> None:
         parallel, turn = module.params["parallel"], module.params["turn"]
         dry_run = module.check_mode or turn == []
         skip_moved = module.params["must_exist"] is not None
-        outcomes = converge_vms(host, specs, dry_run, parallel, brief=True, turn=turn, skip_moved=skip_moved)
+        with progress_in(module.params["progress_file"]) as progress:
+            outcomes = converge_vms(
+                host, specs, dry_run, parallel, brief=True, turn=turn, skip_moved=skip_moved, report=progress
+            )
         report(with_observed(bulk_result(outcomes, "vms", module._diff and turn != [])))
         if turn is not None:
             report({"failed": False})

@@ -121,10 +121,6 @@ options:
     type: str
     choices: [abort, force]
     default: abort
-  progress_file:
-    description: File on the host to which the progress is written. Set by Ansible, which shows its content on the
-      control node.
-    type: path
   move_disks:
     description:
       - Disks to move, and their target pools. Mutually exclusive with O(destination).
@@ -179,6 +175,7 @@ options:
 extends_documentation_fragment:
   - kvmops.datacenter.deletion.trash
   - kvmops.datacenter.kvm.connection
+  - kvmops.datacenter.kvm.progress
   - kvmops.datacenter.kvm.attributes
   - kvmops.datacenter.kvm.actiongroup
 requirements:
@@ -250,14 +247,20 @@ vms:
     migration:
       description: Values of the last migration to this host.
       type: dict
-      returned: if O(destination) is set, and the VM runs there
+      returned: if O(destination) is set, and the task has migrated the VM or the VM runs there
       contains:
-        seconds: {description: Duration in seconds., type: float, returned: 'always, null after post-copy'}
+        seconds:
+          description: Duration in seconds, with the copies of disks.
+          type: float
+          returned: always, can be null if an earlier run has started the migration
         downtime_ms:
           description: Downtime of the guest in milliseconds.
           type: int
-          returned: always, null after post-copy
-        bytes: {description: Transferred data in bytes., type: int, returned: always}
+          returned: always, null after post-copy, and for a stopped or stateless VM
+        bytes:
+          description: Transferred data in bytes.
+          type: int
+          returned: always, null for a stopped or stateless VM
     disks:
       description: Disks in the configuration of the VM.
       type: list
@@ -305,6 +308,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import deletion_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.progress import progress_in
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.resource import converge_moves
@@ -312,10 +316,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.sp
     disk_move_options,
     disk_move_specs,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration.resource import (
-    Progress,
-    converge_migrations,
-)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration.resource import converge_migrations
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration.spec import (
     check_options,
     migration_options,
@@ -339,9 +340,8 @@ def main() -> None:
                 # A lost SSH connection must not end the control of active migrations.
                 signal.signal(signal.SIGHUP, signal.SIG_IGN)
                 specs = migration_specs(params, selected_names(host, params))
-                outcomes = converge_migrations(
-                    host, specs, dry_run, params["parallel"], Progress(params["progress_file"])
-                )
+                with progress_in(params["progress_file"]) as progress:
+                    outcomes = converge_migrations(host, specs, dry_run, params["parallel"], progress)
             report(bulk_result(outcomes, "vms", module._diff))
 
 

@@ -26,6 +26,7 @@ extends_documentation_fragment:
   - kvmops.datacenter.assume_present
   - kvmops.datacenter.deletion.hosts
   - kvmops.datacenter.kvm.connection
+  - kvmops.datacenter.kvm.progress
   - kvmops.datacenter.kvm.attributes
   - kvmops.datacenter.kvm.actiongroup
 seealso:
@@ -145,6 +146,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import deletion_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.progress import progress_in, progress_option
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import converge_vms
@@ -157,12 +159,14 @@ def main() -> None:
         **vm_arguments(),
         **assumed_option(),
         **deletion_options("other_hosts", "trash_days"),
+        **progress_option(),
         **connection_options(),
     }
     module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report, connect_for_deletions(module) as host:
         host.assumed = AssumedObjects.from_params(module.params, module.check_mode)
-        outcomes = converge_vms(host, [VmSpec.from_params(module.params)], dry_run=module.check_mode)
+        with progress_in(module.params["progress_file"]) as progress:
+            outcomes = converge_vms(host, [VmSpec.from_params(module.params)], module.check_mode, report=progress)
         report(with_observed(single_result(outcomes[0], "vm", module._diff)))
 
 

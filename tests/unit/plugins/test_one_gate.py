@@ -58,6 +58,9 @@ ALLOWED: dict[str, set[str]] = {
     "files of the collection in /run": {
         "module_utils/_core/locks.py:lock_objects open",
     },
+    "a temporary file that this run has created": {
+        "module_utils/_core/progress.py:progress_in os.unlink",
+    },
     "records of the collection in /var/lib": {
         "module_utils/_network/host/trial.py:confirm os.rename",
         "module_utils/_vm/lifecycle/migrated.py:forget_migrated os.unlink",

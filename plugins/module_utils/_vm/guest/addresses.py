@@ -7,14 +7,12 @@ from __future__ import annotations
 
 import socket
 from collections.abc import Mapping, Sequence
-from functools import lru_cache
 from typing import Any, Callable
 
 from ..._core.libs import libvirt
-from ..._core.local_addresses import local_addresses
 from ..._xml.xml import parse_xml
 from .arp import filter_reachable
-from .host_networks import HostNetworks, read_networks
+from .host_networks import HostNetworks, host_networks
 
 # IP addresses by the MAC address of the NIC, IPv4 before IPv6.
 Addresses = Mapping[str, Sequence[str]]
@@ -54,14 +52,8 @@ def _address_reader(domain: Any) -> Callable[[str], dict[str, list[str]]]:
     except libvirt.libvirtError:
         # The VM was deleted in the meantime.
         return lambda _source: {}
-    networks = _networks(domain.connect())
+    networks = host_networks(domain.connect())
     return lambda source: addresses_from(domain, live, source, networks)
-
-
-@lru_cache(maxsize=1)
-def _networks(connection: Any) -> HostNetworks:
-    """Return the networks of the hypervisor. They are read once per run, because every VM needs them."""
-    return read_networks(connection, local_addresses())
 
 
 def _agent_connected(live: Any) -> bool:
@@ -99,6 +91,16 @@ def addresses_from(domain: Any, live: Any, source: str, networks: HostNetworks) 
 
     The agent is only queried if its channel is connected.
     """
+    return networks.usable(live, _reported(domain, live, source))
+
+
+def misplaced_addresses(domain: Any) -> str:
+    """Return the problem if the agent of a guest only reports addresses outside the subnets of its networks, or ""."""
+    live = parse_xml(domain.XMLDesc(0))
+    return host_networks(domain.connect()).misplaced(live, _reported(domain, live, "agent"))
+
+
+def _reported(domain: Any, live: Any, source: str) -> dict[str, list[str]]:
     if source == "agent" and not _agent_connected(live):
         return {}
     try:
@@ -111,7 +113,7 @@ def addresses_from(domain: Any, live: Any, source: str, networks: HostNetworks) 
         # VLAN and bond interfaces of a guest share the MAC address of their NIC.
         ips = [entry["addr"] for entry in interface["addrs"] or ()]
         addresses.setdefault((interface["hwaddr"] or "").lower(), []).extend(ips)
-    return networks.usable(live, addresses)
+    return addresses
 
 
 def _usable_addresses(domain: Any) -> Addresses:

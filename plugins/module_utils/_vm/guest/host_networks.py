@@ -11,10 +11,12 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from functools import lru_cache
 from typing import Any, Union
 
 from ..._core.dataclass import dataclass
 from ..._core.libs import libvirt
+from ..._core.local_addresses import local_addresses
 from ..._network.virtual.addresses import addresses_in
 from ..._xml.domain.devices.interface_network import mac_of
 from ..._xml.xml import parse_xml
@@ -65,6 +67,25 @@ class HostNetworks:
         valid = {mac: [ip for ip in ips[mac] if self._matches(ipaddress.ip_address(ip), links[mac])] for mac in links}
         return {mac: addresses for mac, addresses in valid.items() if addresses}
 
+    def misplaced(self, live: Any, reported: Mapping[str, Sequence[Any]]) -> str:
+        """Return the problem if each NIC of a guest has IPv4 addresses, but only outside its network. Otherwise ""."""
+        problems = []
+        for nic in live.iterfind("devices/interface"):
+            link, ips = _link(nic), [ip for ip in usable_addresses(reported.get(mac_of(nic), ()), ()) if "." in ip]
+            if not ips or link not in self.subnets or any(self._matches(ipaddress.ip_address(ip), link) for ip in ips):
+                return ""
+            problems.append(f"the address {ips[0]} outside {link[0]} '{link[1]}' ({', '.join(self._cidrs(link))})")
+        return " and ".join(problems)
+
+    def lost_subnets(self, live: Any, other: HostNetworks) -> dict[str, str]:
+        """Return the subnets of the NICs of a guest that their networks lack on another host, by network."""
+        links = map(_link, live.iterfind("devices/interface"))
+        lost = {link[1]: [cidr for cidr in self._cidrs(link) if cidr not in other._cidrs(link)] for link in links}
+        return {name: " and ".join(cidrs) for name, cidrs in lost.items() if cidrs}
+
+    def _cidrs(self, link: Link) -> list[str]:
+        return [str(subnet.network) for subnet in self.subnets.get(link, ())]
+
     def _matches(self, ip: Address, link: Link) -> bool:
         """Return True if an address belongs to the network of a NIC.
 
@@ -73,6 +94,12 @@ class HostNetworks:
         expected = self.subnets.get(link)
         candidates = expected or [subnet for subnets in self.subnets.values() for subnet in subnets]
         return any(ip in subnet.network for subnet in candidates) == bool(expected)
+
+
+@lru_cache(maxsize=2)
+def host_networks(connection: Any) -> HostNetworks:
+    """Return the networks of a hypervisor. They are read once per run, because every VM needs them."""
+    return read_networks(connection, local_addresses())
 
 
 def read_networks(connection: Any, host_addresses: Collection[str]) -> HostNetworks:

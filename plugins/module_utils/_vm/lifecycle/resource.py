@@ -6,16 +6,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any, Callable
+from typing import Any
 
 from ..._core.check_mode import assumed_option
-from ..._core.errors import KvmError, ValidationError
+from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
 from ..._core.other_hosts import deletion_options
 from ..._core.plan import Outcome, Plan, Resource, converge, read_specs
-from ..._core.wait import wait_for
-from ..._libvirt.domain_status import all_statuses, reason_not_running
+from ..._core.progress import Report
+from ..._libvirt.domain_status import all_statuses
 from ..._xml.domain.argument_spec import member_arguments
 from .facts import read_current_facts
 from .ha import with_ha
@@ -32,35 +32,28 @@ def needs_wait(spec: VmSpec) -> bool:
     return (spec.wait_for != "none" or bool(spec.health_check)) and spec.state in ("running", "restarted")
 
 
-def wait_until_ready(host: Hypervisor, spec: VmSpec) -> None:
+def wait_until_ready(host: Hypervisor, spec: VmSpec, report: Report) -> None:
     """Wait until a VM meets its `wait_for` condition and passes its health checks.
 
-    Raise KvmError immediately if it is not running.
+    Raise KvmError immediately if it is not running, or has kept the address of another subnet.
     """
+    from ..guest.waiting import GuestWait
+
     domain = require_domain(host, spec.name)
-
-    def wait(option: str, is_ready: Callable[[], Any], error: str, timeout: int = spec.timeout) -> None:
-        def check() -> Any:
-            reason = reason_not_running(domain)
-            if reason:
-                problem = f"VM '{spec.name}' is {reason}, so '{option}' cannot succeed"
-                raise KvmError(f"{problem}; fix the cause, and run the play again.")
-            return is_ready()
-
-        wait_for(check, timeout, f"VM '{spec.name}' {error}", interval=0.5)
-
     if spec.wait_for != "none":
         from ..guest import addresses
 
         condition, error = addresses.WAIT_CONDITIONS[spec.wait_for]
-        wait(f"wait_for: {spec.wait_for}", lambda: condition(domain), error)
+        wait = GuestWait(domain, f"wait_for: {spec.wait_for}", spec.wait_for != "agent", report)
+        wait.until(lambda: condition(domain), error, spec.timeout)
     if spec.health_check:
         from ..guest.health import HealthCheck
 
         checks = {name: value for name, value in spec.health_check.items() if name != "timeout"}
         error = f"did not pass its health check ({' and '.join(f'{name} {value}' for name, value in checks.items())})"
         timeout = spec.health_check.get("timeout", spec.timeout)
-        wait("health_check", HealthCheck(domain, **checks).passes, error, timeout)
+        wait = GuestWait(domain, "health_check", "port" in checks, report)
+        wait.until(HealthCheck(domain, **checks).passes, error, timeout)
 
 
 def order(spec: VmSpec) -> tuple[int, int]:
@@ -75,7 +68,7 @@ def delay_after(spec: VmSpec, plan: Plan) -> float:
     return spec.start_delay if any(map(power.is_start, plan.changes)) else 0
 
 
-def vm_resource(brief: bool) -> Resource[VmSpec]:
+def vm_resource(brief: bool, report: Report) -> Resource[VmSpec]:
     """Return the resource definition of VMs. `brief` selects summary facts."""
     return Resource(
         name=lambda spec: spec.name,
@@ -83,7 +76,7 @@ def vm_resource(brief: bool) -> Resource[VmSpec]:
         facts=lambda host, spec: read_current_facts(host, spec.name, brief),
         needs_wait=needs_wait,
         plans_last=lambda spec: spec.state == "absent",
-        wait_until_ready=wait_until_ready,
+        wait_until_ready=lambda host, spec: wait_until_ready(host, spec, report),
         order=order,
         delay_after=delay_after,
     )
@@ -97,6 +90,7 @@ def converge_vms(
     brief: bool = False,
     turn: Sequence[int] | None = None,
     skip_moved: bool = False,
+    report: Report = lambda _text: None,
 ) -> list[Outcome]:
     """Bring VMs to their desired state, and return an outcome for each.
 
@@ -107,7 +101,7 @@ def converge_vms(
     host.mac_owners = {**{nic["mac"]: vm for nic, vm in nics if "mac" in nic}, **host.mac_owners}
     with lock_vms(host, [spec.name for spec in specs], dry_run):
         _check_uuids(host, specs)
-        resource = with_ha(host, vm_resource(brief), skip_moved)
+        resource = with_ha(host, vm_resource(brief, report), skip_moved)
         return converge(host, resource, specs, dry_run, parallel, tuple(turn) if turn else None)
 
 

@@ -20,6 +20,7 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import libvirt
 from ..._core.plan import Change
+from ..._core.progress import Report
 from ..._libvirt.filters import combination, groups_of, plan_filter
 from ..._storage.usage.backing_chains import complete_chains
 from ..._storage.usage.changes import require_volume
@@ -36,7 +37,7 @@ from ..lifecycle.state import config_of, require_domain
 from .copies import DiskPlan, is_incremental
 from .files import copy_state_files, has_custom_variables
 from .images import PREVIOUS, for_destination
-from .job import Controller, Report, connection_parameters
+from .job import Controller, connection_parameters, durations
 from .peer import peer
 from .post_copy import EndPostCopy, is_interrupted
 from .record import clear_record, release_volume, write_record
@@ -50,9 +51,10 @@ _ENCRYPTIONS = {TLS: "TLS", TUNNEL: "SSH tunnel", NONE: "not encrypted"}
 
 @dataclass(frozen=True)
 class Migrate(Change):
-    """Migrate a VM to another host. `encryption` is TLS, TUNNEL, or NONE, `warnings` are those of the plan."""
+    """Migrate a VM from the host `source`. `encryption` is TLS, TUNNEL, or NONE, `warnings` are those of the plan."""
 
     spec: MigrationSpec
+    source: str
     disks: DiskPlan
     encryption: str
     autostart: bool
@@ -70,7 +72,7 @@ class Migrate(Change):
 
     @property
     def difference(self) -> tuple[str, Any, Any]:
-        return "host", None, self.spec.host
+        return "host", self.source, self.spec.host
 
     @property
     def _storage(self) -> str:
@@ -87,7 +89,7 @@ class Migrate(Change):
         volumes = {**{copy.volume: copy.keep for copy in self.disks.copies}, **dict.fromkeys(self.disks.merged, False)}
         entries = [{"operation": journal.MIGRATE, "volume": volume, "keep": keep} for volume, keep in volumes.items()]
         record = {
-            "source": host.connection.getHostname(),
+            "source": self.source,
             "destination": self.spec.uri,
             "encryption": self.encryption,
             "autostart": self.autostart,
@@ -106,6 +108,7 @@ class Migrate(Change):
             self.migrate(host, domain)
         except (KvmError, libvirt.libvirtError) as error:
             self._clean_up(host, _reason(host, error, start))
+        durations(host)[vm] = round(time.time() - start, 3)
 
     def migrate(self, host: Hypervisor, domain: Any) -> None:
         """Migrate the VM after its volumes were created."""

@@ -27,6 +27,7 @@ from ..._network.virtual.ports import read_port
 from ..._storage.usage.remote_files import read_file
 from ..._xml.domain.devices.disk import target_of
 from ..._xml.xml import parse_xml
+from ..guest.host_networks import host_networks
 from ..lifecycle.monitor import PAUSED_SINCE_SAVE, has_inactive_images
 from .spec import TUNNEL, MigrationSpec
 from .state import VmOnHost
@@ -67,6 +68,17 @@ def problems_of(candidate: Candidate) -> list[str]:
     """Return all reasons why a VM cannot be migrated."""
     checks = (*_ALWAYS, *(_RUNNING if candidate.is_live else (_memory,) if candidate.restarts else _STOPPED))
     return list(dict.fromkeys(problem for check in checks for problem in check(candidate)))
+
+
+def subnet_warnings(candidate: Candidate) -> Iterator[str]:
+    """Yield a warning for each network in which the running guest would keep an address that no longer works."""
+    if candidate.is_live:
+        here, there = (host_networks(host.connection) for host in (candidate.host, candidate.peer))
+        for name, subnets in here.lost_subnets(candidate.xml, there).items():
+            yield (
+                f"network '{name}' does not have the subnet {subnets} on {candidate.spec.host}, so the guest will be "
+                "unreachable at its address; restart the VM after the migration, or renew its DHCP lease."
+            )
 
 
 def is_same_host(host: Hypervisor, peer: Hypervisor) -> bool:

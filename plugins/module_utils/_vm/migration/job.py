@@ -12,8 +12,9 @@ from threading import Thread
 from typing import Any, Callable
 
 from ..._core.errors import KvmError
-from ..._core.hypervisor import connect
+from ..._core.hypervisor import Hypervisor, connect
 from ..._core.libs import libvirt
+from ..._core.progress import Report
 from ..._core.units import MIB
 from .policies import ABORT, POST_COPY
 from .spec import FORCE, TUNNEL, MigrationSpec
@@ -25,8 +26,6 @@ _INTERRUPTED_SECONDS = 3.0
 _MAX_DOWNTIME = 2_000_000  # maximum of QEMU in milliseconds
 _MIGRATION = 5  # VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT
 _COMPLETED = 3  # VIR_DOMAIN_JOB_STATS_COMPLETED | VIR_DOMAIN_JOB_STATS_KEEP_COMPLETED
-
-Report = Callable[[str], None]
 
 
 def connection_parameters(spec: MigrationSpec, encryption: str) -> dict[str, Any]:
@@ -152,10 +151,16 @@ def progress_text(stats: Mapping[str, Any]) -> str:
     return ", ".join(parts)
 
 
-def statistics(domain: Any) -> dict[str, Any]:
+def durations(host: Hypervisor) -> dict[str, float]:
+    """Return the seconds that this run has needed for each migration, by VM."""
+    return host.cached("durations of migrations", dict)
+
+
+def statistics(domain: Any, seconds: float | None) -> dict[str, Any]:
     """Return the duration, the downtime, and the transferred bytes of the last migration to this host.
 
-    The downtime is None after post-copy. libvirt only has these values until the VM is stopped.
+    `seconds` is the duration that this run has measured, with the copies of disks. libvirt has no values for a VM that
+    was not migrated while it ran, and no times after post-copy.
     """
     try:
         stats = domain.jobStats(_COMPLETED)
@@ -163,7 +168,7 @@ def statistics(domain: Any) -> dict[str, Any]:
         stats = {}
     elapsed = stats.get("time_elapsed")
     return {
-        "seconds": None if elapsed is None else elapsed / 1000,
+        "seconds": seconds or (None if elapsed is None else elapsed / 1000),
         "downtime_ms": stats.get("downtime"),
         "bytes": stats.get("data_processed"),
     }

@@ -12,17 +12,18 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from ..._core.plan import Change, Plan
+from ..._core.progress import Report
 from ..._xml.domain.devices.disk import is_stateless
 from ..lifecycle import journal
 from ..lifecycle.plan_context import PlanContext
 from ..lifecycle.state import require_domain
 from .changes import MigrateRunning, MigrateStateless, MigrateStopped
-from .checks import Candidate, certificates, is_same_host, problems_of
+from .checks import Candidate, certificates, is_same_host, problems_of, subnet_warnings
 from .complete import CompleteMigration
 from .copies import DiskPlan
 from .disks import DiskPlanner
 from .images import images_of
-from .job import Controller, Report
+from .job import Controller
 from .peer import peer
 from .recovery import completion, plan_recovery, plan_stay
 from .sources import with_deletions
@@ -117,13 +118,15 @@ class MigrationPlanner:
             )
         if problems:
             raise ValidationError(f"VM '{spec.name}' cannot be migrated to {spec.host}: {'; '.join(problems)}.")
+        plan.warnings += subnet_warnings(candidate)
         disks = with_deletions(spec.name, disks, PlanContext(self._host), PlanContext(there), plan)
         migrate = MigrateRunning if is_live else MigrateStateless if restarts else MigrateStopped
         volumes = (*(copy.volume for copy in disks.copies if not copy.keep), *disks.merged)
         # An interrupted migration has disabled it.
         autostart = state.autostart or bool(state.record.get("migration", {}).get("autostart"))
+        source = self._host.connection.getHostname()
         return [
-            migrate(spec, disks, encryption, autostart, self._report_for(spec), plan.warnings),
+            migrate(spec, source, disks, encryption, autostart, self._report_for(spec), plan.warnings),
             CompleteMigration(spec, volumes),
         ]
 

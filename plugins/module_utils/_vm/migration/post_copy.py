@@ -17,8 +17,9 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import Change
+from ..._core.progress import Report
 from ..._core.wait import wait_for
-from .job import Controller, Report, connection_parameters
+from .job import Controller, connection_parameters
 from .peer import peer
 from .policies import POLICIES
 from .spec import TLS, MigrationSpec

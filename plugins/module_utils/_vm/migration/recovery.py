@@ -14,6 +14,7 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor, host_of
 from ..._core.plan import Change, Plan
+from ..._core.progress import Report
 from ..._core.wait import wait_for
 from ..._storage.usage.gate import delete_volumes, undefine_domain
 from ..lifecycle import journal
@@ -21,7 +22,6 @@ from ..lifecycle.power import Start
 from ..lifecycle.state import require_domain
 from .checks import is_same_host
 from .complete import CompleteMigration
-from .job import Report
 from .peer import peer
 from .post_copy import EndPostCopy, is_interrupted
 from .record import clear_record

@@ -5,16 +5,15 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Sequence
-from contextlib import suppress
 from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
 from ..._core.plan import Outcome, Plan, Resource, converge
+from ..._core.progress import Report
 from ..._ha.vms.operation import Operation, with_cluster
-from .job import Report, statistics
+from .job import durations, statistics
 from .peer import peer, peers_of
 from .plan import MigrationPlanner
 from .spec import MigrationSpec
@@ -22,14 +21,15 @@ from .state import find_vm
 
 
 def _facts(host: Hypervisor, spec: MigrationSpec) -> dict[str, Any]:
-    """Return where a VM is. Values of the last migration are only known as long as the VM runs."""
+    """Return where a VM is. libvirt only knows the values of its last migration as long as it runs."""
     here = find_vm(host, spec.name)
     there = peer(host, spec.uri)
     found = here or find_vm(there, spec.name)
     if found is None:
         return {"name": spec.name, "host": None, "state": "absent"}
     location = (host if here else there).connection.getHostname()
-    last = {} if here or not found.is_active else {"migration": statistics(found.domain)}
+    seconds = durations(host).get(spec.name)
+    last = {} if here or not (found.is_active or seconds) else {"migration": statistics(found.domain, seconds)}
     return {"name": spec.name, "host": location, "state": found.state.power, **last}
 
 
@@ -51,22 +51,3 @@ def converge_migrations(
 
     with lock_vms(host, [spec.name for spec in specs], dry_run), peers_of(host):
         return converge(host, with_cluster(host, resource, operation, elsewhere), specs, dry_run, parallel)
-
-
-class Progress:
-    """A new file with lines of text about active migrations, which the action plugin shows on the control node.
-
-    Errors are ignored, because a migration does not depend on it.
-    """
-
-    def __init__(self, path: str | None) -> None:
-        self._file = -1
-        with suppress(OSError):
-            if path:
-                self._file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o644)
-
-    def __call__(self, text: str) -> None:
-        """Add a line."""
-        with suppress(OSError):
-            if self._file >= 0:
-                os.write(self._file, f"{text}\n".encode())

@@ -11,6 +11,7 @@ from typing import Any
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor, host_of
+from ..._core.progress import progress_option
 from ..._core.units import parse_size
 from ..._template.publish.from_peer import encrypted_uri
 from ..lifecycle.spec import check_vm_name
@@ -63,7 +64,7 @@ def migration_options() -> dict[str, Any]:
         "connections": {"type": "int", "default": 1},
         "parallel": {"type": "int", "default": 2},
         "timeout_action": {"type": "str", "choices": ["abort", FORCE], "default": "abort"},
-        "progress_file": {"type": "path"},
+        **progress_option(),
     }
 
 

@@ -198,9 +198,9 @@ def test_facts_are_read_after_the_wait(host: Hypervisor, monkeypatch: pytest.Mon
 def test_wait_errors(host: Hypervisor) -> None:
     connection().lookupByName("web01").create()
     with pytest.raises(WaitTimeoutError, match=r"VM 'web01' .* within 0 s"):
-        wait_until_ready(host, VmSpec("web01", "running", wait_for="agent", timeout=0))
+        wait_until_ready(host, VmSpec("web01", "running", wait_for="agent", timeout=0), print)
     with pytest.raises(KvmError, match="VM 'missing' was deleted by another process during this run"):
-        wait_until_ready(host, VmSpec("missing", "running", wait_for="agent", timeout=0))
+        wait_until_ready(host, VmSpec("missing", "running", wait_for="agent", timeout=0), print)
 
 
 @pytest.mark.parametrize(("steps", "state"), [(["create", "suspend"], "paused"), ([], "stopped")])
@@ -208,7 +208,7 @@ def test_wait_for_a_vm_that_is_not_running(host: Hypervisor, steps: list[str], s
     for step in steps:
         getattr(connection().lookupByName("web01"), step)()
     with pytest.raises(KvmError, match=f"VM 'web01' is {state}, so 'wait_for: ip' cannot succeed"):
-        wait_until_ready(host, VmSpec("web01", "running", wait_for="ip", timeout=0))
+        wait_until_ready(host, VmSpec("web01", "running", wait_for="ip", timeout=0), print)
 
 
 @pytest.mark.parametrize("dry_run", [True, False])
