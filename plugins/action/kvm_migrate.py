@@ -19,7 +19,9 @@ class ActionModule(ProgressAction):
         destination = arguments.get("destination")
         hostvars = (task_vars or {}).get("hostvars", {})
         if isinstance(destination, str) and destination in hostvars:
-            arguments = {**arguments, **destination_options(destination, hostvars[destination], arguments)}
+            arguments.update(
+                destination_options(destination, hostvars[destination], arguments), destination_name=destination
+            )
         return self.execute_with_progress(arguments, task_vars, bool(destination))
 
 

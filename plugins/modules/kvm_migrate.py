@@ -50,6 +50,9 @@ options:
       - If it is the host that a VM is on, an interrupted migration of the VM to another host is canceled.
         If the VM came from a host that is unreachable, its interrupted migration is ended without that host.
     type: str
+  destination_name:
+    description: Name of the destination in plans and messages. Set by Ansible for a host of the inventory.
+    type: str
   migration_address:
     description: Address of the destination in the migration network. Defaults to its C(kvm_migration_address), then to
       its address in the logical network with the role C(migration). Otherwise, libvirt uses its host name.

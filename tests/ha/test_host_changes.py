@@ -70,7 +70,8 @@ def test_a_renamed_host_has_its_new_name_everywhere(cluster: Cluster, renamed: M
     assert run("kvm3", "kvm_ha_host", standby=True, check=True)["node"] == {"name": "kvm3", "vms": [VM]}
     cluster.play("evacuate", {"kvm_maintenance_host": "kvm3"})
     assert cluster.running_on(VM) in (["h1"], ["h2"])
-    cluster.play("evacuate", {"kvm_maintenance_host": "kvm3", "kvm_maintenance_state": "active"})
+    returned = cluster.play("evacuate", {"kvm_maintenance_host": "kvm3", "kvm_maintenance_state": "active"}, "--diff")
+    assert "host: kvm3" in returned.output
     assert cluster.running_on(VM) == ["h3"]
     plan = run("kvm3", "kvm_vm", name=VM, ha={"prefer": [], "avoid": ["kvm3"]})["plan"]
     assert [line["summary"] for line in plan] == ["set ha.prefer [kvm3] -> []", "set ha.avoid [] -> [kvm3]"]

@@ -51,10 +51,9 @@ _ENCRYPTIONS = {TLS: "TLS", TUNNEL: "SSH tunnel", NONE: "not encrypted"}
 
 @dataclass(frozen=True)
 class Migrate(Change):
-    """Migrate a VM from the host `source`. `encryption` is TLS, TUNNEL, or NONE, `warnings` are those of the plan."""
+    """Migrate a VM to another host. `encryption` is TLS, TUNNEL, or NONE, `warnings` are those of the plan."""
 
     spec: MigrationSpec
-    source: str
     disks: DiskPlan
     encryption: str
     autostart: bool
@@ -72,7 +71,7 @@ class Migrate(Change):
 
     @property
     def difference(self) -> tuple[str, Any, Any]:
-        return "host", self.source, self.spec.host
+        return "host", "this host", self.spec.host
 
     @property
     def _storage(self) -> str:
@@ -89,7 +88,7 @@ class Migrate(Change):
         volumes = {**{copy.volume: copy.keep for copy in self.disks.copies}, **dict.fromkeys(self.disks.merged, False)}
         entries = [{"operation": journal.MIGRATE, "volume": volume, "keep": keep} for volume, keep in volumes.items()]
         record = {
-            "source": self.source,
+            "source": host.connection.getHostname(),
             "destination": self.spec.uri,
             "encryption": self.encryption,
             "autostart": self.autostart,

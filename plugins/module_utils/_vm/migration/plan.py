@@ -124,9 +124,8 @@ class MigrationPlanner:
         volumes = (*(copy.volume for copy in disks.copies if not copy.keep), *disks.merged)
         # An interrupted migration has disabled it.
         autostart = state.autostart or bool(state.record.get("migration", {}).get("autostart"))
-        source = self._host.connection.getHostname()
         return [
-            migrate(spec, source, disks, encryption, autostart, self._report_for(spec), plan.warnings),
+            migrate(spec, disks, encryption, autostart, self._report_for(spec), plan.warnings),
             CompleteMigration(spec, volumes),
         ]
 
@@ -172,7 +171,7 @@ class FollowMigration(Change):
 
     @property
     def difference(self) -> tuple[str, Any, Any]:
-        return "host", None, self.spec.host
+        return "host", "this host", self.spec.host
 
     def apply(self, _host: Hypervisor) -> None:
         self.warnings.extend(self.planner.follow(self.spec))

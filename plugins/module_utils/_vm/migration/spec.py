@@ -40,11 +40,12 @@ class MigrationSpec:
     connections: int = 1
     timeout: int = 0
     timeout_action: str = "abort"
+    destination_name: str = ""
 
     @property
     def host(self) -> str:
         """Return the name of the destination for messages."""
-        return host_of(self.uri)
+        return self.destination_name or host_of(self.uri)
 
 
 def migration_options() -> dict[str, Any]:
@@ -52,6 +53,7 @@ def migration_options() -> dict[str, Any]:
     return {
         "all": {"type": "bool", "default": False},
         "destination": {"type": "str"},
+        "destination_name": {"type": "str"},
         "migration_address": {"type": "str"},
         "live": {"type": "bool", "default": True},
         "storage": {"type": "str", "choices": [AUTO, SHARED, COPY, INCREMENTAL], "default": AUTO},
@@ -102,7 +104,14 @@ def migration_specs(params: Mapping[str, Any], names: Sequence[str]) -> list[Mig
     uri, timeout = destination_uri(params["destination"]), params["timeout"] or 0
     bandwidth = parse_size(params["bandwidth"], "bandwidth") if params["bandwidth"] is not None else 0
     address, live, storage = params["migration_address"] or "", params["live"], params["storage"]
-    common = (policy, bandwidth, params["connections"], timeout, params["timeout_action"])
+    common = (
+        policy,
+        bandwidth,
+        params["connections"],
+        timeout,
+        params["timeout_action"],
+        params["destination_name"] or "",
+    )
     return [
         MigrationSpec(name, uri, address, live, storage, params["encryption"], *common)
         for name in dict.fromkeys(map(check_vm_name, names))
