@@ -229,6 +229,7 @@ def test_guest_that_changes_its_memory_all_the_time(busy_vm: Vm, post_copy_allow
     (copied,) = assert_success(busy_vm.modules(moved.host, "kvm_migrate", **back))["vms"]
     check_location(busy_vm, busy_vm.host)
     assert copied["migration"]["downtime_ms"] is None, "the guest was paused, so this was not post-copy"
+    assert copied["migration"]["seconds"] > 0
 
 
 def test_stateless_vm_is_restarted(vm: Vm) -> None:
