@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import errno
 from collections.abc import Sequence
 from typing import Any
 
@@ -86,7 +87,10 @@ def try_start(domain: Any) -> bool:
     try:
         domain.create()
     except libvirt.libvirtError as error:
-        if ".TRANSIENT" in str(error) and error.get_error_code() == libvirt.VIR_ERR_OPERATION_UNSUPPORTED:
+        # libvirt 9 refuses an existing overlay. libvirt 11 tries to delete it.
+        code = error.get_error_code()
+        is_gone = code == libvirt.VIR_ERR_SYSTEM_ERROR and error.get_int1() == errno.ENOENT
+        if ".TRANSIENT" in str(error) and (is_gone or code == libvirt.VIR_ERR_OPERATION_UNSUPPORTED):
             return False
         raise
     return True

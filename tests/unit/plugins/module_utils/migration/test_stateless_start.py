@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import errno
 from unittest.mock import Mock
 
 import libvirt
@@ -24,4 +25,15 @@ def test_only_an_existing_overlay_allows_another_attempt() -> None:
     domain = Mock(create=Mock(side_effect=[overlay, 0, unsupported("other")]))
     assert [try_start(domain), try_start(domain)] == [False, True]
     with pytest.raises(libvirt.libvirtError, match="other"):
+        try_start(domain)
+
+
+def test_an_overlay_that_disappears_allows_another_attempt() -> None:
+    errors = [libvirt.libvirtError(""), libvirt.libvirtError("")]
+    for error, number in zip(errors, (errno.ENOENT, errno.EACCES)):
+        error.args = ("Failed to delete overlay file '/srv/a.qcow2.TRANSIENT-a'",)
+        error.err = (libvirt.VIR_ERR_SYSTEM_ERROR, 0, "", 0, "", "", "", number, 0)
+    domain = Mock(create=Mock(side_effect=errors))
+    assert not try_start(domain)
+    with pytest.raises(libvirt.libvirtError, match="Failed to delete"):
         try_start(domain)
