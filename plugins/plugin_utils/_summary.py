@@ -70,8 +70,9 @@ def _status_of_vms(result: Mapping[str, Any], host: str) -> Iterator[Change]:
 
 def _migration(vm: Mapping[str, Any], source: str, destination: str) -> str:
     values = vm.get("migration") or {}
-    times = f", {values['seconds']:.3g} s, downtime {values['downtime_ms']} ms" if values.get("seconds") else ""
-    return f"{source} -> {destination}{times}"
+    duration = f", {round(values['seconds'], 1 if values['seconds'] < 10 else None)} s" if values.get("seconds") else ""
+    downtime = "" if values.get("downtime_ms") is None else f", downtime {values['downtime_ms']} ms"
+    return f"{source} -> {destination}{duration}{downtime}"
 
 
 def _file() -> Path:
