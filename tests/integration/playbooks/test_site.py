@@ -271,4 +271,4 @@ def test_pool_that_one_host_refuses_is_created_on_no_host(lab: Lab) -> None:
     pools = {"kvm_pools": [{**pool, "type": "dir"} for pool in DATACENTER["kvm_pools"] if pool["name"] == name]}
     run = play("site", pools, "--tags", "pools")
     assert "is of type logical, which cannot be changed to dir" in " ".join(run.output.split())
-    assert [host for host in lab.hosts if name in lab.names(host)["pools"]] == ["h1"], run.output
+    assert [host for host in lab.hosts if name in lab.dump(host)["pools"]] == ["h1"], run.output
