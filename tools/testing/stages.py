@@ -42,11 +42,12 @@ def shell_scripts(root: Path) -> list[str]:
 def linters(runner: Runner) -> dict[str, list[str]]:
     """Return the command of each linter by name."""
     linked = str(Path(runner.env["ANSIBLE_COLLECTIONS_PATH"], "ansible_collections", "kvmops", "datacenter"))
+    library = "plugins/module_utils/_libvirt"  # of the resource agent
     return {
         "ruff": ["ruff", "check", "."],
         "ruff-format": ["ruff", "format", "--check", "."],
         "mypy-plugins": ["mypy", f"{linked}/plugins"],
-        "mypy-tools": ["mypy", "tools", "roles/ha_watchdog/files/VirtualDomain"],
+        "mypy-tools": ["env", f"MYPYPATH={library}", "mypy", "tools", "roles/ha_watchdog/files/VirtualDomain"],
         "mypy-lab": ["mypy", "--package", "kvmlab"],
         "yamllint": ["yamllint", "--strict", "."],
         "ansible-lint": ["ansible-lint", "--offline", "--strict"],

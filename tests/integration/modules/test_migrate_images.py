@@ -207,8 +207,10 @@ def run_agent(vm, uuid, *arguments):
     member = json.dumps({"node": vm.host, "peers": {}, "directory": f"/srv/shared/{SHARED}/.records"})
     vm.lab.exec(vm.host, "tee", f"{OUTSIDE}/member.json", stdin=member)
     agent = AGENT.read_text(encoding="utf-8").replace("/etc/kvmops-ha.json", f"{OUTSIDE}/member.json")
-    variables = (f"OCF_RESKEY_vm={vm.name}", f"OCF_RESKEY_uuid={uuid}")
-    vm.lab.exec(vm.host, "env", *variables, "python3", "-", *arguments, stdin=agent)
+    library = AGENT.parents[3] / "plugins/module_utils/_libvirt/vm_record.py"
+    vm.lab.exec(vm.host, "tee", f"{OUTSIDE}/{library.name}", stdin=library.read_text(encoding="utf-8"))
+    variables = (f"OCF_RESKEY_vm={vm.name}", f"OCF_RESKEY_uuid={uuid}", f"PYTHONPATH={OUTSIDE}")
+    vm.lab.exec(vm.host, "env", *variables, "python3", "-B", "-", *arguments, stdin=agent)
 
 
 @QCOW2_FORMS

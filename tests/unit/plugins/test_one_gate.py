@@ -57,6 +57,12 @@ ALLOWED: dict[str, set[str]] = {
     "temporary files of Ansible on the control node": {"plugin_utils/_summary.py:begin unlink"},
     "files of the collection in /run": {
         "module_utils/_core/locks.py:lock_objects open",
+        "module_utils/_libvirt/vm_record.py:locked open",
+    },
+    "records of VMs on shared storage; modules restore state files from them inside `with unused(...)`": {
+        "module_utils/_libvirt/vm_record.py:mark open",
+        "module_utils/_libvirt/vm_record.py:write_file open",
+        "module_utils/_libvirt/vm_record.py:write_file os.replace",
     },
     "a temporary file that this run has created": {
         "module_utils/_core/progress.py:progress_in os.unlink",

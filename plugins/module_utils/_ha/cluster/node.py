@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import glob
+import inspect
 import json
 import math
 import os
@@ -19,6 +20,7 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
 from ..._core.text import HIDDEN
+from ..._libvirt import vm_record
 from ..._libvirt.cluster_records import MEMBER_FILE
 from ..._system.commands import (
     JOURNAL,
@@ -41,6 +43,7 @@ from .report import CIB_DIRECTORY, Report
 from .resources import SETUP_PROPERTIES
 
 _TIMER, _QDEVICE = "kvmops-ha-cleanup.timer", "corosync-qdevice"
+_LIBRARY = f"{os.path.dirname(AGENT)}/vm_record.py"
 _ORDER_FILE = "/etc/systemd/system/pacemaker.service.d/kvmops.conf"
 _DELAY_FILE = "/etc/systemd/system/corosync.service.d/kvmops-delay.conf"
 _UNITS = {
@@ -112,6 +115,7 @@ def _plan_agent(host: Hypervisor, layout: Layout, report: Report, agent: str) ->
     directory = report["directory"]
     if not os.path.isdir(directory):
         yield RunCommands(f"create the shared directory {directory}", [["mkdir", "-p", "--mode=700", directory]])
+    yield from changed_file(_LIBRARY, inspect.getsource(vm_record))
     yield from changed_file(AGENT, f"#!{sys.executable}\n{agent}", mode=0o755)
     # Hosts that are not part of this run keep their entries.
     known = {**layout.leader["peers"], **{layout.nodes[name]: other["peer"] for name, other in layout.members.items()}}
@@ -155,7 +159,8 @@ def plan_leave(host: Hypervisor, report: Report) -> Iterator[Change]:
     yield from delete_certificate()
     yield from plan_stopped(host, _TIMER)
     yield from activated("systemd", deleted_files(*_UNITS, _ORDER_FILE, _DELAY_FILE), _RELOAD_SYSTEMD)
-    yield from deleted_files(MEMBER_FILE, AGENT, f"{JOURNAL}/corosync", *([KEY, CONFIG] if report["config"] else []))
+    yield from deleted_files(MEMBER_FILE, AGENT, _LIBRARY, f"{JOURNAL}/corosync")
+    yield from deleted_files(KEY, CONFIG) if report["config"] else ()
 
 
 def plan_start(host: Hypervisor, layout: Layout) -> Iterator[Change]:
