@@ -4,6 +4,7 @@ requires_ansible: ">=2.18.0"
 action_groups:
   kvm:
     - _read
+    - _recover
     - kvm_fleet
     - kvm_ha
     - kvm_ha_drill

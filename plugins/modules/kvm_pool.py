@@ -22,6 +22,19 @@ extends_documentation_fragment:
   - kvmops.datacenter.kvm.attributes
   - kvmops.datacenter.kvm.actiongroup
 options:
+  _records:
+    description: Internal. The role C(storage) sets it to keep the records for the playbook C(recover) in a shared pool.
+    type: dict
+    suboptions:
+      host:
+        description: Inventory name of this host.
+        type: str
+        required: true
+      pools:
+        description: Shared pools to choose from.
+        type: list
+        elements: str
+        required: true
   name:
     description: Name of the pool.
     type: str
@@ -453,20 +466,27 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import connection_options, module_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import converge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import ListModule
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.recovery.setup import (
+    records_option,
+    with_store_setup,
+)
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.resource import POOL
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.spec import PoolSpec, pool_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.state import usage_warnings
 
 
 def main() -> None:
-    module = ListModule("pools", pool_options(), connection_options())
+    module = ListModule("pools", pool_options(), {**records_option(), **connection_options()})
     with module_result(module) as report:
         specs = module.specs(PoolSpec.from_params)
         with connect(module.params["uri"], module.run_command) as host:
-            outcomes = converge(host, POOL, specs, dry_run=module.check_mode)
+            resource = with_store_setup(host, POOL, specs, module.params["_records"])
+            outcomes = converge(host, resource, specs, dry_run=module.check_mode)
             for spec, outcome in zip(specs, outcomes):
                 outcome.plan.warnings += usage_warnings(outcome.facts, spec.usage_warning_percent)
             report(module.result(outcomes))
+            for warning in host.warnings:
+                module.warn(warning)
 
 
 if __name__ == "__main__":

@@ -112,7 +112,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.query import apply_query, query_option
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.maintenance import in_maintenance
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.in_use import image_use
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.in_use import own_shared_images
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.facts import read_vms
 
 
@@ -128,7 +128,7 @@ def main() -> None:
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
         vms = read_vms(host, module.params["names"], module.params["addresses"])
         if module.params["images_in_use"]:
-            report({"images_in_use": image_use(host).shared_images()})
+            report({"images_in_use": own_shared_images(host)})
         report({"in_maintenance": in_maintenance(host)})
         with_status = [{**facts["status"], **facts} for facts in vms]
         report({**apply_query("vms", with_status, module.params["query"]), **with_observed(list_result("vms", vms))})

@@ -38,7 +38,7 @@ def _runner(lab, config, names):
     with contextlib.ExitStack() as stack:
         programs = [PrivateHost(lab, [_PROGRAM, *["pair"] * is_pair], name, checkout, is_pair) for name in names]
         hosts = [Host(stack.enter_context(contextlib.closing(program))) for program in programs]
-        yield Runner(hosts, (checkout / "plugins/modules/kvm_trash.py").exists())
+        yield Runner(hosts, *((checkout / f"plugins/modules/{name}.py").exists() for name in ("kvm_trash", "_recover")))
 
 
 @pytest.fixture(scope="session")

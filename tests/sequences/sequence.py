@@ -43,9 +43,12 @@ class Outcome:
 class Runner:
     """Runs sequences on one or two hosts."""
 
-    def __init__(self, hosts, has_trash):
+    def __init__(self, hosts, has_trash, has_records):
         self.hosts, self._has_trash = hosts, has_trash
+        self._has_records = has_records and len(hosts) > 1
         self._steps = all_steps(len(hosts), has_trash)
+        if not self._has_records:
+            self._steps.pop("recover", None)
 
     def cpu_seconds(self):
         return time.process_time() + sum(host.cpu_seconds() for host in self.hosts)
@@ -76,6 +79,9 @@ class Runner:
             host.delete_vms()
         for host in self.hosts:
             host.delete_files()
+        for host in self.hosts if self._has_records else ():
+            result = host.module("kvm_pool", {"name": "shared", "_records": {"host": host.name, "pools": ["shared"]}})
+            assert result["changed"], result
         world = World(self.hosts, self._has_trash)
         world.observe()
         return world

@@ -1,17 +1,23 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The definitions of VMs for high availability. The resource agent stores a record of each VM on shared storage."""
+"""Where the records of VMs are (vm_record.py), and those of other hosts.
+
+The resource agent writes the records of the VMs with high availability. Modules write all others, to the `Store`.
+"""
 
 from __future__ import annotations
 
 import json
 import os
 import re
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from .._core.hypervisor import Hypervisor
+from .record_store import read_store
+from .vm_record import read_file
 
 MEMBER_FILE = "/etc/kvmops-ha.json"
 _RECORD = re.compile(r"[0-9a-f-]{36}\.json")
@@ -30,31 +36,45 @@ def recorded_vms(host: Hypervisor) -> tuple[list[tuple[str, str]], list[str]]:
     The name of a VM includes its host, because this host may have an old definition with the same name. The second
     result has a message for each record that cannot be read.
     """
-    member = read_membership(host)
+    member, store = read_membership(host), read_store(host)
     unread: list[str] = []
-    if member is None:
-        return [], unread
-    files = _record_files(member["directory"], unread)
-    return [definition for file in files for definition in _definitions(host, member["node"], file, unread)], unread
+    records = [
+        record
+        for record in (read_records(member["directory"], unread) if member else ())
+        if not (member and record["host"] == member["node"] and host.domain(record["name"]) is not None)
+    ]
+    if store:
+        records += [record for record in read_records(store.directory, unread) if not store.is_own(host, record)]
+    texts = ((record, [record["xml"], *(xml for xml, _is_current in record["snapshots"])]) for record in records)
+    return [(label_of(record), text) for record, own in texts for text in own], unread
 
 
-def _definitions(host: Hypervisor, node: str, file: Path, unread: list[str]) -> list[tuple[str, str]]:
+def label_of(record: dict[str, Any]) -> str:
+    """Return the name of a record as a user of images."""
+    return f"{record['name']} on {record['host']}"
+
+
+def read_records(directory: str, unread: list[str]) -> Iterator[dict[str, Any]]:
+    """Return the records in a directory, each with its `uuid`. `unread` gets a message for each unreadable one."""
+    return filter(None, (_read(file, unread) for file in _record_files(directory, unread)))
+
+
+def _read(file: Path, unread: list[str]) -> dict[str, Any] | None:
     try:
-        record = json.loads(file.read_bytes())
-        if record["host"] == node and host.domain(record["name"]) is not None:
-            return []
-        texts = [record["xml"], *(xml for xml, _is_current in record["snapshots"])]
-        return [(f"{record['name']} on {record['host']}", text) for text in texts]
+        record = read_file(file)
+        if record.keys() >= {"name", "host", "xml", "snapshots"}:
+            return {**record, "uuid": file.stem}
     except FileNotFoundError:
-        return []
-    except (OSError, ValueError, KeyError):
-        unread.append(_unreadable(file))
-        return []
+        return None
+    except (OSError, ValueError):
+        pass
+    unread.append(_unreadable(file))
+    return None
 
 
 def _record_files(directory: str, unread: list[str]) -> list[Path]:
     try:
-        return [Path(directory, name) for name in os.listdir(directory) if _RECORD.fullmatch(name)]
+        return [Path(directory, name) for name in sorted(os.listdir(directory)) if _RECORD.fullmatch(name)]
     except OSError:
         unread.append(_unreadable(Path(directory)))
         return []

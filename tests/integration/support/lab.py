@@ -19,7 +19,7 @@ from lxml import etree
 NAME = os.environ.get("KVMOPS_LAB_NAME", "kvmops")
 SSH = f"/run/{NAME}-lab/ssh"
 HOSTS = ("h1", "h2", "h3")
-TRASH = ".kvmops-trash"
+TRASH, RECORDS = ".kvmops-trash", ".kvmops-records"
 _BOOT_ID = "/proc/sys/kernel/random/boot_id"
 
 _CONFIG = libvirt.VIR_DOMAIN_XML_INACTIVE | libvirt.VIR_DOMAIN_XML_SECURE
@@ -54,10 +54,9 @@ class Lab:
         return process.stdout
 
     def files(self, host: str, *directories: str) -> list[str]:
-        """Return the paths of the files in directories of a host, without the trash."""
-        return sorted(
-            self.exec(host, "find", *directories, "-name", TRASH, "-prune", "-o", "-type", "f", "-print").split()
-        )
+        """Return the paths of the files in directories of a host, without the trash and the records of VMs."""
+        hidden = ("(", "-name", TRASH, "-o", "-name", RECORDS, ")", "-prune", "-o")
+        return sorted(self.exec(host, "find", *directories, *hidden, "-type", "f", "-print").split())
 
     def libvirt(self, host: str) -> Any:
         """Return the libvirt connection to a host. The session uses one connection per host, until a fault ends it."""
@@ -137,7 +136,7 @@ def _read_existing(read: Callable[[Any], Any], obj: Any) -> list[tuple[str, Any]
 
 def volumes_of(pool: Any) -> list[str]:
     """Return the names of the volumes that libvirt lists for a pool, without the trash."""
-    return sorted(name for name in pool.listVolumes() if name != TRASH)
+    return sorted(name for name in pool.listVolumes() if name not in (TRASH, RECORDS))
 
 
 def volume_names(pool: Any) -> list[str]:
@@ -162,7 +161,7 @@ def network_dump(network: Any) -> tuple[Any, ...]:
 def pool_dump(pool: Any) -> tuple[Any, ...]:
     """Return the configuration, state, autostart flag, and volumes of a pool."""
     volumes = [volume_dump(volume) for volume in pool.listAllVolumes()] if pool.isActive() else []
-    volumes = [volume for volume in volumes if volume[0] != TRASH]
+    volumes = [volume for volume in volumes if volume[0] not in (TRASH, RECORDS)]
     config = etree.fromstring(pool.XMLDesc(libvirt.VIR_STORAGE_XML_INACTIVE))
     for element in ("capacity", "allocation", "available"):
         config.remove(config.find(element))

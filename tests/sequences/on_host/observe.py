@@ -12,13 +12,13 @@ from lxml import etree
 from tests.sequences.on_host.images import Layer, read_disk, stamp
 
 POOLS = {"first": "/srv/first", "second": "/srv/second", "shared": "/mnt/shared/sequences"}
-TRASH = ".kvmops-trash"
+TRASH, RECORDS = ".kvmops-trash", ".kvmops-records"
 _POWER = {libvirt.VIR_DOMAIN_RUNNING: "running", libvirt.VIR_DOMAIN_PAUSED: "paused"}
 
 
 def observe(connection, pools, detached):
     """Return the VMs, the files in the pools, and the content of the `detached` images (path and format)."""
-    paths = [entry.path for pool in pools for entry in os.scandir(POOLS[pool]) if entry.name != TRASH]
+    paths = [entry.path for pool in pools for entry in os.scandir(POOLS[pool]) if entry.name not in (TRASH, RECORDS)]
     return {
         "vms": {domain.name(): _vm(domain) for domain in connection.listAllDomains()},
         # GlusterFS reports sizes and times with a delay.

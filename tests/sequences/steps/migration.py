@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Migrate VMs between two hosts."""
+"""Migrate VMs between two hosts, and recover them from their records."""
 
 from tests.sequences.on_host.observe import POOLS
 from tests.sequences.on_host.server import SOCKETS
@@ -57,3 +57,31 @@ def evacuate(world):
     vms = [vm for vm in world.vms.values() if vm.host is source and not _cannot_migrate(world, vm)]
     is_all = len(vms) == len(world.seen[source]["vms"])
     _migrate(world, source, vms, **({"all": True} if is_all else {"names": [vm.name for vm in vms]}))
+
+
+@step(12, hosts=(2,))
+def recover(world):
+    """End a VM as a power failure does, and take it over. Its host returns, and removes the old definition."""
+
+    def is_shared(vm):
+        files = files_of(world.view(vm))
+        is_plain = vm.disks and vm.power != "saved" and not (vm.previous or world.is_lent(vm))
+        return is_plain and all(path.startswith(POOLS["shared"]) for path in files)
+
+    vm = world.vm(is_shared)
+    source, was_active = vm.host, vm.active
+    (destination,) = (host for host in world.hosts if host is not source)
+    world.allow_only_kills()
+    fault, world.fault = world.fault, None
+    # As each run of provision, this records what other programs have changed.
+    world.task(source, "_recover", {})
+    if was_active:
+        source.domain(vm.name, "destroy")
+    world.fault = fault
+    world.task(
+        destination, "_recover", {"vms": [{"name": vm.name, "uuid": world.view(vm)["uuid"], "host": source.name}]}
+    )
+    world.task(source, "_recover", {})
+    vm.host = destination
+    vm.set_power("stopped")
+    vm.set_power("running" if was_active else "stopped")

@@ -60,6 +60,10 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_libvirt/vm_record.py:locked open",
     },
     "records of VMs on shared storage; modules restore state files from them inside `with unused(...)`": {
+        "module_utils/_ha/recovery/setup.py:_leave unlink",
+        "module_utils/_libvirt/record_store.py:forget unlink",
+        "module_utils/_libvirt/record_store.py:locked open",
+        "module_utils/_libvirt/record_store.py:unmark unlink",
         "module_utils/_libvirt/vm_record.py:mark open",
         "module_utils/_libvirt/vm_record.py:write_file open",
         "module_utils/_libvirt/vm_record.py:write_file os.replace",

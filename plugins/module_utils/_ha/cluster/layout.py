@@ -193,8 +193,8 @@ def _removal_problems(layout: Layout, reports: Sequence[Report]) -> Iterator[str
             yield f"{name} still runs {', '.join(node['resources'])}; run the playbook evacuate for it first."
         elif vms := layout.leader["defined"].get(layout.nodes[name]):
             yield (
-                f"{name} still has the VMs {', '.join(vms)}; run the playbook evacuate for it, or if it is lost, start "
-                "them with kvm_ha."
+                f"{name} still has the VMs {', '.join(vms)}; run the playbook evacuate for it, or if it is lost, the "
+                "playbook recover."
             )
         elif node.get("online") and name not in [report["name"] for report in reports]:
             yield f"{name} is online, but not part of this run; make it reachable, or turn it off."

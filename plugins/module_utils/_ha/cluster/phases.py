@@ -93,7 +93,10 @@ def _inspect(host: Hypervisor, params: Params, dry_run: bool, warnings: list[str
     nodes = {peer.get("host"): node for node, peer in report["peers"].items()}
     for name in params["remove"] if dry_run else ():
         node = nodes.get(name, name)
-        if any([report["nodes"].get(node, {}).pop("resources", None), report["defined"].pop(node, None)]):
+        # Nothing evacuates a host that is offline.
+        if not report["nodes"].get(node, {}).get("online"):
+            continue
+        if any([report["nodes"][node].pop("resources", None), report["defined"].pop(node, None)]):
             warnings.append(f"{name} must be evacuated first. Check mode continues, because an earlier play may do so.")
     return report
 

@@ -96,7 +96,10 @@ class Coordinator(Generic[Spec]):
             if plan is None or plan.changes:
                 place = "is being changed" if vm.held_by else "is"
                 other = self._cluster.member.name_of(node)
-                raise ValidationError(f"VM '{name}' of the cluster {place} on {other}; run the task on that host.")
+                lost = "" if vm.held_by else " If that host is lost, run the playbook recover first."
+                raise ValidationError(
+                    f"VM '{name}' of the cluster {place} on {other}; run the task on that host.{lost}"
+                )
             self._skipped.add(name)
             return plan
         if vm:
@@ -128,7 +131,7 @@ class Coordinator(Generic[Spec]):
         """Return a VM after the operation. Raise ValidationError if other hosts could not start it."""
         host, xml, domain = self._host, operation.xml, self._host.domain(name)
         if vm and domain is None and not operation.destination:
-            advice = "run the interrupted migration or deletion again" if vm.held_by else "start it with kvm_ha"
+            advice = "run the interrupted migration or deletion again" if vm.held_by else "run the playbook provision"
             refuse(name, [f"is no longer defined on this host; {advice}"])
         if xml is None and vm is None and domain is not None:
             xml = parse_xml(domain.XMLDesc(_INACTIVE))
@@ -157,7 +160,8 @@ class Coordinator(Generic[Spec]):
     def _holding(self, outcomes: Sequence[Outcome]) -> Iterator[None]:
         own = [outcome for outcome in outcomes if outcome.name in self._jobs]
         self._hold([outcome for outcome in own if (vm := self._jobs[outcome.name].held) and not vm.held_by])
-        yield
+        with self._inner.around(outcomes):
+            yield
         updates = []
         for outcome in own:
             with errors_of([outcome]):

@@ -12,6 +12,7 @@ from typing import Any, Callable
 from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Plan, Resource, Spec
+from ..._libvirt.record_store import read_store
 from .member import read_member
 
 
@@ -43,13 +44,17 @@ def with_cluster(
     describe: Callable[[Spec, Plan], Operation],
     elsewhere: Callable[[Spec], Plan | None] = lambda _spec: None,
 ) -> Resource[Spec]:
-    """Return a resource whose changes of VMs are coordinated with the cluster. The VMs must be locked.
+    """Return a resource whose changes of VMs are coordinated with the cluster, and recorded. They must be locked.
 
     `elsewhere` returns the plan for a VM that is on another host of the cluster. By default, this is an error.
     """
     member = read_member(host)
-    if member is None:
-        return resource
-    from .hold import Coordinator
+    if member is not None:
+        from .hold import Coordinator
 
-    return Coordinator(host, member, resource, describe, elsewhere).resource()
+        resource = Coordinator(host, member, resource, describe, elsewhere).resource()
+    if read_store(host) is None:
+        return resource
+    from .records import with_records
+
+    return with_records(host, resource)

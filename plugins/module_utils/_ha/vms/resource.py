@@ -23,6 +23,7 @@ from .checks import device_problems, live_problems, refuse
 from .definition import ClusterVm, resource_id
 from .member import Member, not_a_member, read_member
 from .plan import Cluster, UpdateResource, assumed_update, commit, memory_of
+from .records import with_records
 from .spec import HaSpec
 from .state import cluster_facts, probe, wait_until_idle
 
@@ -103,7 +104,7 @@ def _removal(cluster: Cluster, vm: ClusterVm) -> UpdateResource:
     is_here = node == cluster.member.node and cluster.host.domain(vm.name) is not None
     if not (is_here or (cluster.status.hosts_of(vm.name) == [node] and cluster.status.takes_vms(node))):
         name = cluster.member.name_of(node)
-        refuse(vm.name, [f"is stopped on {name}; remove it on that host, or if it is lost there, start it first"])
+        refuse(vm.name, [f"is stopped on {name}; remove it on that host, or if that is lost, run the playbook recover"])
     return cluster.plan_update(vm.name, None, {})
 
 
@@ -168,4 +169,4 @@ def converge_resources(host: Hypervisor, specs: Sequence[HaSpec], dry_run: bool,
             facts=partial(_facts, member, 0 if dry_run else timeout),
             around=partial(_committing, host, timeout),
         )
-        return converge(host, resource, specs, dry_run)
+        return converge(host, with_records(host, resource), specs, dry_run)

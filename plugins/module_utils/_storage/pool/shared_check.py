@@ -20,6 +20,7 @@ from ..._core.hypervisor import Hypervisor, libvirt_errors
 from ..._core.libs import etree, libvirt
 from ..._libvirt.pool_types import DIRECTORIES
 from ..._libvirt.qemu_user import qemu_user
+from ..._libvirt.record_store import RECORDS
 from ..._libvirt.streams import download_bytes
 from ..._xml.xml import parse_xml, to_xml
 from ..usage.changes import volume_xml
@@ -126,7 +127,7 @@ def _definition(pool: Any) -> dict[str, str]:
 def volume_names(pool: Any) -> list[str]:
     """Refresh a pool, and return the names of its volumes, without probes and the trash."""
     refresh(pool)
-    return sorted(name for name in pool.listVolumes() if name != TRASH and not PROBE.fullmatch(name))
+    return sorted(name for name in pool.listVolumes() if name not in (TRASH, RECORDS) and not PROBE.fullmatch(name))
 
 
 def _error(host: Hypervisor, pool: Any, probe: Probe, timeout: float) -> str:

@@ -4,7 +4,7 @@
 """Users of images. All plans use this module, and all deletions check it again immediately before.
 
 VMs use the images in their XML, in the running, persistent, and saved configuration, in snapshots, and in the records
-for high availability, and the backing chains of their disks. Volumes use their backing chains. If something cannot be
+on shared storage, and the backing chains of their disks. Volumes use their backing chains. If something cannot be
 read, a use cannot be excluded, which counts as a use.
 """
 
@@ -30,6 +30,11 @@ from .pool_files import PoolFiles, read_pools
 from .state import parse_volume
 
 OPEN_ELSEWHERE = "another program that has it open, such as a VM on another host"
+
+
+def is_of_another_host(user: str) -> bool:
+    """Return whether a user of an image is another host, or one of its VMs."""
+    return user == OPEN_ELSEWHERE or user.startswith("host ") or " on " in user
 
 
 @dataclass(frozen=True)
@@ -298,7 +303,12 @@ def image_use(host: Hypervisor) -> ImageUse:
     return use
 
 
-def read_image_use(host: Hypervisor) -> ImageUse:
+def own_shared_images(host: Hypervisor) -> list[str] | None:
+    """Return `ImageUse.shared_images`, without reading the records of all other hosts."""
+    return read_image_use(host, with_records=False).shared_images()
+
+
+def read_image_use(host: Hypervisor, with_records: bool = True) -> ImageUse:
     """Return the current users of all images of a host."""
     use = ImageUse(host, read_pools(host))
     # Unchanged XML is not parsed again in the same run.
@@ -311,7 +321,7 @@ def read_image_use(host: Hypervisor) -> ImageUse:
 
     for vm, text, running in iter_domain_xml(host):
         use.add_vm(vm, images_in(text), running)
-    records, errors = recorded_vms(host)
+    records, errors = recorded_vms(host) if with_records else ([], [])
     use.add_records(((vm, images_in(text)) for vm, text in records), errors)
     use.add_pools()
     return use

@@ -15,6 +15,7 @@ from ..._core.hypervisor import NO_STORAGE_POOL, NO_STORAGE_VOL, OPERATION_INVAL
 from ..._core.libs import etree, libvirt
 from ..._core.wait import wait_for
 from ..._libvirt.pool_types import POOL_TYPES
+from ..._libvirt.record_store import RECORDS
 from ..._xml.xml import parse_xml
 from .trash import TRASH, directory_of, free_without_trash
 
@@ -251,9 +252,9 @@ def volumes_in(pool: Any) -> Iterator[VolumeState]:
 
 
 def listed_volumes(pool: Any) -> list[Any]:
-    """Return the virStorageVol objects of a pool, without the directory of the trash."""
+    """Return the virStorageVol objects of a pool, without the directories of the trash and of the records."""
     volumes: list[Any] = default_if_stopped(pool.listAllVolumes, [])
-    return [volume for volume in volumes if volume.name() != TRASH]
+    return [volume for volume in volumes if volume.name() not in (TRASH, RECORDS)]
 
 
 def _xml_reader(volume: Any) -> Callable[[str], str]:

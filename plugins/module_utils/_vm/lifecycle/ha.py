@@ -9,6 +9,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Plan, Resource
 from ..._ha.vms.member import not_a_member, read_member
@@ -27,7 +28,10 @@ def with_ha(host: Hypervisor, resource: Resource[VmSpec], skip_moved: bool) -> R
 
     def elsewhere(spec: VmSpec) -> Plan | None:
         facts = {"name": spec.name, "state": "moved", "status": {}}
-        warning = "skipped, because the cluster has it on another host; run the play again if it has changes."
+        warning = (
+            "skipped, because the cluster has it on another host; run the play again if it has changes, or the "
+            "playbook recover if that host is lost."
+        )
         return Plan(spec.name, warnings=[warning], facts=facts) if skip_moved else None
 
     def plan_without_cluster(_host: Hypervisor, spec: VmSpec) -> Plan:
@@ -39,9 +43,16 @@ def with_ha(host: Hypervisor, resource: Resource[VmSpec], skip_moved: bool) -> R
             plan.changes.append(assumed_update(spec.ha))
         return plan
 
-    if read_member(host) is None:
-        return replace(resource, plan=plan_without_cluster)
-    return with_cluster(host, resource, partial(_operation, host), elsewhere)
+    def plan_in_cluster(_host: Hypervisor, spec: VmSpec) -> Plan:
+        if spec.state != "absent" and host.domain(spec.name) is None and is_in_cluster(host, spec.name):
+            raise ValidationError(
+                f"VM '{spec.name}' of the cluster is no longer defined on this host; run the playbook provision, which "
+                "defines it from its record, or run the interrupted migration or deletion again."
+            )
+        return resource.plan(host, spec)
+
+    plan = plan_in_cluster if read_member(host) else plan_without_cluster
+    return with_cluster(host, replace(resource, plan=plan), partial(_operation, host), elsewhere)
 
 
 def is_in_cluster(host: Hypervisor, name: str) -> bool:
@@ -51,7 +62,7 @@ def is_in_cluster(host: Hypervisor, name: str) -> bool:
     from ..._ha.vms.definition import read_vms
     from ..._ha.vms.state import last_known_cib
 
-    return name in read_vms(last_known_cib(host).find("configuration"))
+    return name in host.cached("VMs of the cluster", lambda: read_vms(last_known_cib(host).find("configuration")))
 
 
 def _enabled(spec: VmSpec) -> bool | None:

@@ -13,6 +13,7 @@ from collections.abc import Collection, Iterable
 from typing import Any, NamedTuple
 
 from ..._core.errors import ValidationError
+from ..._storage.usage.in_use import is_of_another_host
 from ..._xml.domain.devices.device import name_of
 from .plan_context import PlanContext
 
@@ -90,6 +91,8 @@ def _check_others(vm: str, use: DiskUse, context: PlanContext) -> None:
         users = [user for user in users if "/" in user]
     if users:
         advice = "" if use.shared else ", or set 'shareable: true' if all guests support a shared disk"
+        if any(map(is_of_another_host, users)):
+            advice = ", or if this is a VM of a lost host, run the playbook recover"
         raise ValidationError(
             f"VM '{vm}': image {use.image} of disk {use.disk} is already used by {', '.join(users)}; use another "
             f"image{advice}."

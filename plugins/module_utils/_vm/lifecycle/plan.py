@@ -15,6 +15,7 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
 from ..._core.units import format_size
 from ..._libvirt.domain_status import all_statuses
+from ..._libvirt.record_store import read_store
 from .facts import read_facts
 from .install.status import RUNNING, phase_of
 from .migrated import ForgetMigrated, migrated_to
@@ -57,6 +58,10 @@ def _plan_on(host: Hypervisor, spec: VmSpec, state: VmState | None) -> Plan:
             f"VM '{spec.name}' was migrated to {destination}; manage it there. To create another VM with this name "
             "here, run kvm_vm with 'state: absent' first."
         )
+    if state is None and spec.state != "absent" and read_store(host):
+        from ..._ha.vms.records import check_not_recorded
+
+        check_not_recorded(host, spec.name)
     forget: list[Change] = [ForgetMigrated(spec.name, destination)] if destination else []
     if spec.state == "absent" and state is None and not _has_kept_disks(host, spec):
         return Plan(spec.name, forget)

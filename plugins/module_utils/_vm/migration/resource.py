@@ -13,6 +13,7 @@ from ..._core.locks import lock_vms
 from ..._core.plan import Outcome, Plan, Resource, converge
 from ..._core.progress import Report
 from ..._ha.vms.operation import Operation, with_cluster
+from ..._ha.vms.records import following
 from .job import durations, statistics
 from .peer import peer, peers_of
 from .plan import MigrationPlanner
@@ -39,7 +40,10 @@ def converge_migrations(
     """Migrate VMs to another host, up to `parallel` at the same time."""
     planner = MigrationPlanner(host, dry_run, report)
     resource: Resource[MigrationSpec] = Resource(
-        name=lambda spec: spec.name, plan=lambda _host, spec: planner.plan(spec), facts=_facts
+        name=lambda spec: spec.name,
+        plan=lambda _host, spec: planner.plan(spec),
+        facts=_facts,
+        around=lambda outcomes: following(host, [item.name for item in outcomes], lambda: peer(host, specs[0].uri)),
     )
 
     def operation(spec: MigrationSpec, _plan: Plan) -> Operation:

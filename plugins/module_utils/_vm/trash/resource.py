@@ -12,6 +12,7 @@ from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
 from ..._core.plan import Outcome, Plan, Resource, converge
+from ..._ha.vms.records import keep_records
 from ..._storage.usage.state import active_pools, find_volume
 from ..._storage.usage.trash import VM, VOLUME, Part
 from ..._storage.usage.trash_changes import tidy
@@ -56,6 +57,8 @@ def converge_trash(host: Hypervisor, params: Mapping[str, Any], dry_run: bool) -
     vms = [entry.name for entry in selected if entry.kind == VM and state != LISTED]
     with lock_vms(host, vms, dry_run):
         outcomes = converge(host, resource, selected, dry_run)
+        if vms:
+            keep_records(host, vms)
     if state == ABSENT and not dry_run:
         tidy(host)
     return outcomes

@@ -1,0 +1,128 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the records say about the VMs of this host, and about those of a lost one. Results contain no domain XML."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from typing import Any, TypedDict
+
+from ..._core.errors import KvmError
+from ..._core.hypervisor import Hypervisor
+from ..._libvirt.cluster_records import read_records
+from ..._libvirt.record_store import Store, domain_with, read_store
+from ..._xml.xml import parse_xml
+from ..vms.definition import ClusterVm, read_vms
+from ..vms.member import Member, read_member
+from ..vms.plan import memory_of
+from ..vms.records import cluster_uuids, has_outdated_records, with_store
+from ..vms.state import Status, current_status, last_known_cib
+
+
+class RecordedVm(TypedDict):
+    """A VM that can be defined from its record. `memory` is in MiB, and `avoid` has inventory names."""
+
+    name: str
+    uuid: str
+    running: bool
+    memory: int
+    ha: bool
+    avoid: list[str]
+
+
+def _plain(record: Mapping[str, Any]) -> RecordedVm:
+    memory = memory_of(parse_xml(record["xml"]))
+    return RecordedVm(
+        name=record["name"], uuid=record["uuid"], running=record["running"], memory=memory, ha=False, avoid=[]
+    )
+
+
+def node_of(member: Member, name: str) -> str:
+    """Return the node of Pacemaker for the inventory name of a host."""
+    return next((node for node, peer in member.peers.items() if peer.get("host") == name), name)
+
+
+def cluster_vms(host: Hypervisor) -> dict[str, ClusterVm]:
+    """Return the VMs with high availability by UUID."""
+    return {vm.uuid: vm for vm in read_vms(last_known_cib(host).find("configuration")).values()}
+
+
+def _in_cluster(member: Member, vm: ClusterVm) -> RecordedVm:
+    avoid = [member.peers.get(node, {}).get("host", node) for node in vm.avoid]
+    return RecordedVm(name=vm.name, uuid=vm.uuid, running=vm.state == "running", memory=vm.memory, ha=True, avoid=avoid)
+
+
+def obsolete_domains(host: Hypervisor, store: Store) -> list[Any]:
+    """Return the stopped definitions of VMs that other hosts have taken over."""
+    found = [domain for domain in host.connection.listAllDomains() if store.is_obsolete(domain.UUIDString())]
+    member, managed = read_member(host), cluster_uuids(host) if found else set()
+    # The VM may have joined the cluster since, which has brought it back.
+    own = {domain.UUIDString() for domain in found} & managed
+    own = {uuid for uuid in own if member and member.host_of(uuid) == member.node}
+    return [domain for domain in found if not domain.isActive() and domain.UUIDString() not in own]
+
+
+def _missing_in_store(host: Hypervisor, store: Store) -> list[RecordedVm]:
+    uuids = [
+        uuid for uuid in store.index(store.node)["vms"] if domain_with(host, uuid) is None or store.is_marked(uuid)
+    ]
+    records = filter(None, map(store.read, uuids))
+    return [_plain(record) for record in records if record["host"] == store.node and not store.has_written(record)]
+
+
+def _missing_in_cluster(host: Hypervisor, member: Member) -> Iterator[RecordedVm]:
+    """Pacemaker itself defines the VMs that must run."""
+    for vm in cluster_vms(host).values():
+        if vm.state == "stopped" and not vm.held_by and domain_with(host, vm.uuid) is None:
+            with suppress(KvmError):
+                yield from [_in_cluster(member, vm)] if member.host_of(vm.uuid) == member.node else []
+
+
+def obsolete_names(host: Hypervisor) -> list[str]:
+    """Return the names of the obsolete definitions. They are not part of the picture of the cluster."""
+    return with_store(host, lambda store: sorted(domain.name() for domain in obsolete_domains(host, store))) or []
+
+
+def own_records(host: Hypervisor) -> dict[str, Any]:
+    """Return whether records of this host are `outdated`, and the VMs that are `missing` after a reinstallation."""
+    member, missing = read_member(host), with_store(host, lambda store: _missing_in_store(host, store)) or []
+    with suppress(KvmError):  # a new member has no configuration until Pacemaker runs
+        missing += _missing_in_cluster(host, member) if member else ()
+    return {"outdated": has_outdated_records(host), "missing": missing}
+
+
+def is_fenced(host: Hypervisor, status: Status, node: str) -> bool:
+    """Return whether a node is offline, and the last attempt to fence it has succeeded."""
+    state = status.nodes.get(node)
+    if not state or state["online"] or state["unclean"]:
+        return False
+    code, output, _error = host.run_unchecked(["stonith_admin", "--history", node, "--output-as=xml"])
+    return not code and bool(parse_xml(output).xpath("fence_history/fence_event[1][@status='success']"))
+
+
+def records_of(host: Hypervisor, name: str) -> dict[str, Any]:
+    """Return the `vms` of a host that have records, the names of its `local` VMs, and whether it was `fenced`.
+
+    `has_records` is false if that host has never written any. Raise KvmError if a record cannot be read.
+    """
+    member, store = read_member(host), read_store(host)
+    managed = cluster_vms(host) if member else {}
+    unread: list[str] = []
+    result: dict[str, Any] = {"vms": [], "local": [], "fenced": False, "has_records": False}
+    if store:
+        records = [record for record in read_records(store.directory, unread) if record["uuid"] not in managed]
+        result["vms"] += [
+            _plain(record) for record in records if record["host"] == name and not store.has_written(record)
+        ]
+        result.update(local=store.index(name)["local"], has_records=store.index_file(name).exists())
+    if member:
+        node, status = node_of(member, name), current_status(host)
+        own = (record["uuid"] for record in read_records(member.directory, unread) if record["host"] == node)
+        vms = (managed[uuid] for uuid in own if uuid in managed)
+        result["vms"] += [_in_cluster(member, vm) for vm in vms if not (node == member.node and host.domain(vm.name))]
+        result["fenced"] = is_fenced(host, status, node)
+    if unread:
+        raise KvmError(f"The VMs of {name} are unknown, because {unread[0].partition(': ')[2]}")
+    return result
