@@ -76,6 +76,10 @@ class Store:
         """Return whether another host has taken over a VM from this one, or has begun to."""
         return self.record(uuid).marker(self.node).exists()
 
+    def marked(self) -> set[str]:
+        """Return all UUIDs for which `is_marked` is true."""
+        return {file.name for file in self.record("*").marker(self.node).parent.glob("[!.]*")}
+
     def is_obsolete(self, uuid: str) -> bool:
         """Return whether a definition on this host is outdated, because another host has taken over the VM."""
         return self.is_marked(uuid) and not self.has_written(self.read(uuid, fresh=True))

@@ -172,6 +172,16 @@ def test_only_a_new_installation_gets_its_vms_back(vm, lab, run_module):
     assert not assert_success(recover(vm, uuid, "h3"))["changed"]
 
 
+def test_vm_can_return_to_a_reinstalled_host(vm, lab, run_module):
+    vm.ensure(**GUEST)
+    assert_success(recover(vm, fail_host(vm)))
+    remove_domain(vm.domain)
+    forget_store(lab, "h3")
+    set_up(run_module, "h3")
+    assert_success(run_module("h1", "kvm_migrate", name=vm.name, destination="h3", encryption="none"))
+    assert records(lab, PATH)[vm.name]["host"] == "h3"
+
+
 def test_recorded_vm_does_not_start_without_the_records(vm):
     local = replace(vm, name=f"{PREFIX}b")
     local.ensure(**{**GUEST, "pool": f"{PREFIX}local", "state": "stopped"})

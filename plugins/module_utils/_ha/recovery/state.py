@@ -56,7 +56,7 @@ def _in_cluster(member: Member, vm: ClusterVm) -> RecordedVm:
 
 def obsolete_domains(host: Hypervisor, store: Store) -> list[Any]:
     """Return the stopped definitions of VMs that other hosts have taken over."""
-    found = [domain for domain in host.connection.listAllDomains() if store.is_obsolete(domain.UUIDString())]
+    found = list(filter(None, (domain_with(host, uuid) for uuid in sorted(store.marked()) if store.is_obsolete(uuid))))
     member, managed = read_member(host), cluster_uuids(host) if found else set()
     # The VM may have joined the cluster since, which has brought it back.
     own = {domain.UUIDString() for domain in found} & managed

@@ -96,6 +96,8 @@ class _Upkeep:
         for uuid, domain in domains.items():
             if names is None or domain.name() in names:
                 lookup_or_none(partial(self._update, domain), uuid, NO_DOMAIN)
+        # These would keep a VM from returning to a host that was reinstalled.
+        self.writes += [partial(store.unmark, uuid) for uuid in store.marked() - domains.keys()]
         identity = {"hostname": host.connection.getHostname(), "installation": store.installation}
         index = {**before, **identity, "vms": self._vms, "local": sorted(self._local)}
         copy = Path(LOCAL_INDEX)

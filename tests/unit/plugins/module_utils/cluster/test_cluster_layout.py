@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster import corosync, fencing, resources
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster import corosync, fencing, phases, resources
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.layout import compute_layout
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.spec import cluster_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.timeouts import compute_timeouts
@@ -228,3 +228,14 @@ def test_a_new_host_cannot_take_the_node_of_a_renamed_one() -> None:
     hosts[2].update(node="h3", name="kvm3")
     with pytest.raises(ValidationError, match="kvm3 and h3 would both be the node h3"):
         compute_layout(hosts)
+
+
+@pytest.mark.parametrize(("status", "expected"), [(ONLINE, {}), ({}, {"h3": ["db"]})])
+def test_check_mode_expects_an_evacuation_only_of_an_online_host(monkeypatch, status, expected) -> None:
+    report = {
+        **reports("21", "123", status={"h3": dict(status)})[-1],
+        "defined": {"h3": ["db"]},
+        "missing_packages": [],
+    }
+    monkeypatch.setattr(phases, "read_report", lambda _host, _params: report)
+    assert phases._inspect(None, {"remove": ["h3"]}, True, [])["defined"] == expected

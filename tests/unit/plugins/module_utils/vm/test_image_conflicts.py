@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.in_use import OPEN_ELSEWHERE
 
 from tests.unit.plugins.module_utils.vm.fake_context import FakePlanContext, make_plan, state, volume
 
@@ -26,6 +27,10 @@ ALLOWED: list[tuple[dict[str, Any], list[str]]] = [
 INVALID: list[tuple[dict[str, Any], list[str], str]] = [
     ({}, ["db01"], f"VM 'web01': image /pool/root of disk d is already used by db01; {SOLUTION}"),
     ({}, ["default/clone"], "image /pool/root of disk d is already used by default/clone; use another image"),
+    *(
+        ({}, [user], f"{user}; use another image, or if this is a VM of a lost host, run the playbook recover.")
+        for user in ("db01 on h3", "host h3", OPEN_ELSEWHERE)
+    ),
     # A backing file must not change.
     (
         {"shareable": True},
