@@ -58,6 +58,11 @@ __awx_job_templates:
     survey:
       kvm_batch_size: { question_name: VMs to restart at the same time (number or percentage), type: text }
       kvm_purge: { question_name: Delete VMs that are not in the inventory, type: multiplechoice, choices: *boolean }
+  recover:
+    description: Start the VMs of a lost host on the other hosts.
+    survey:
+      kvm_recover_host: *host
+      kvm_recover_host_is_off: { question_name: I have made sure that the host is off, type: multiplechoice, choices: *boolean, default: "false" }
   report:
     description: Show hosts, networks, storage pools, and VMs.
     survey:

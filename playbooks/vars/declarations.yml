@@ -24,6 +24,22 @@ high_availability:
     type: bool
     default: false
 
+recovery:
+  kvm_recover_host:
+    description: The lost host.
+    type: str
+  kvm_recover_host_is_off:
+    description: Confirm that the host is off. This is not needed if Pacemaker has fenced it.
+    type: bool
+    default: false
+  kvm_recover_discard:
+    description: VMs of the host whose records are deleted instead. Their disks are kept.
+    type: raw
+  kvm_recover_timeout:
+    description: Seconds to wait until the storage has released the locks of the host.
+    type: int
+    default: 180
+
 templates:
   kvm_peer_uri:
     description: 'Host variable: libvirt URI under which the other hosts of the cluster reach this host, such as `qemu+ssh://root@10.0.1.11/system`.

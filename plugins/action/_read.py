@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._core.errors import KvmError, ValidationError
@@ -14,6 +15,9 @@ from ..plugin_utils._action import Result
 from ..plugin_utils._cluster.picture import Facts
 from ..plugin_utils._play.hosts import Play, planner_module
 from ..plugin_utils._play.results import failure, with_variables
+
+# ssh has the same exit code for a machine that is off, and for one that runs and rejects the login.
+_REJECTED = ("Permission denied", "Host key verification failed")
 
 
 class _Host:
@@ -43,6 +47,12 @@ class _Host:
         for key in () if result.get("changed") else filter(messages.get, messages):
             self.passed.setdefault(key, []).extend(messages[key])
         return result
+
+    def answers(self) -> bool:
+        try:
+            return not self.preview("_host_state").get("unreachable")
+        except AnsibleConnectionFailure as error:
+            return any(text in str(error) for text in _REJECTED)
 
     def require(self, module: str, **arguments: Any) -> Facts:
         result = self.preview(module, **arguments)

@@ -17,8 +17,11 @@ options:
     description: What to return in addition.
     type: list
     elements: str
-    choices: [addresses, capacity, ha, images, snapshots]
+    choices: [addresses, capacity, ha, images, records, snapshots]
     default: []
+  records_of:
+    description: Also return the VMs that have a record of the host with this inventory name.
+    type: str
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.info_attributes
@@ -44,9 +47,11 @@ from ..module_utils._host.facts.picture import PARTS, host_state
 
 def main() -> None:
     parts = {"type": "list", "elements": "str", "choices": list(PARTS), "default": []}
-    module = KvmModule(argument_spec={"parts": parts, **connection_options()}, supports_check_mode=True)
+    options = {"parts": parts, "records_of": {"type": "str"}, **connection_options()}
+    module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
-        report({"state": host_state(host, module.params["parts"])})
+        state = host_state(host, module.params["parts"], module.params["records_of"] or "")
+        report({"state": state, "warnings": list(dict.fromkeys(host.warnings))})
 
 
 if __name__ == "__main__":

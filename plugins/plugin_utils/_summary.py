@@ -24,7 +24,7 @@ _KINDS = {
     "kvm_security_group": "security group",
     "kvm_template": "template",
 }
-_FOR_VMS = ("kvm_fleet", "kvm_migrate", "kvm_snapshot", "kvm_trash", "kvm_vm", "kvm_ha")
+_FOR_VMS = ("_recover", "kvm_fleet", "kvm_migrate", "kvm_snapshot", "kvm_trash", "kvm_vm", "kvm_ha")
 
 
 class Change(NamedTuple):

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
@@ -15,6 +15,7 @@ from .._vm_pools import pool_vms
 from .macs import mac_usage
 from .picture import Cluster, Facts, Host, words_of
 from .plan import Plan, Reader, Step, read_state
+from .recover import plan_records
 from .references import references
 from .selection import Located, Selector
 from .spread import spread
@@ -38,8 +39,8 @@ def check(settings: Facts) -> Iterator[str]:
 
 
 def read(host: Reader) -> dict[str, Any]:
-    """Read the VMs of a host, and the shared images that they use."""
-    return read_state(host, "images")
+    """Read the VMs of a host, the shared images that they use, and the state of their records."""
+    return read_state(host, "images", "records")
 
 
 def plan_fleet(cluster: Cluster) -> Plan:
@@ -47,12 +48,13 @@ def plan_fleet(cluster: Cluster) -> Plan:
     existing = {name: [vm["name"] for vm in host.vms] for name, host in cluster.hosts.items()}
     checks = [Step("check"), delete_temporary(cluster.hosts.values(), {})]
     plan, listed = Plan(checks if cluster.check_mode else [Step("converge")]), []
+    plan.steps[:0], restored = plan_records(cluster)
     assigned: dict[str, list[dict[str, Any]]] = {}
     for hosts in _groups(cluster):
         settings = hosts[0].settings
         vms = _listed_vms(cluster, settings)
         listed += vms
-        managed, notes = _without_skipped(cluster, _selected(cluster, vms, settings))
+        managed, notes = _without_skipped(cluster, _selected(cluster, vms, settings), restored)
         plan.notes += notes
         closed = [host.name for host in cluster.hosts.values() if host.in_maintenance]
         schedule, entries = spread(managed, list(cluster.hosts), existing, (), closed), references(managed, settings)
@@ -66,6 +68,7 @@ def plan_fleet(cluster: Cluster) -> Plan:
         plan.parts[name] = {
             "vms": [*assigned[name], *({"name": vm, "options": {"state": "absent"}} for vm in purged[name])],
             "existing": existing[name],
+            "restored": restored[name],
             "defaults": {"mac_range": host.settings["mac_range"], **({"apply": "restart"} if in_batches(host) else {})},
             "cluster_macs": {"owners": owners, "hosts": len(positions), "position": positions[name]},
             "other_hosts": json.dumps(cluster.other_images(name)) if len(cluster.members) > 1 else "",
@@ -119,16 +122,20 @@ def _selected(cluster: Cluster, vms: Sequence[Facts], settings: Facts) -> Sequen
     return [vm for vm in vms if id(vm) in chosen]
 
 
-def _without_skipped(cluster: Cluster, vms: Sequence[Facts]) -> tuple[list[Facts], list[str]]:
+def _without_skipped(
+    cluster: Cluster, vms: Sequence[Facts], restored: Mapping[str, Sequence[Facts]]
+) -> tuple[list[Facts], list[str]]:
     """Return the VMs that this run can manage, and notes about the others.
 
     A missing VM may be on a silent host. It is only created if `host` names one that has answered, and not with
-    --limit. VMs on hosts in maintenance are not changed, and none are created there.
+    --limit. VMs on hosts in maintenance are not changed, and none are created there. The options of VMs that are
+    `restored` from their records in this run are unknown until the next one.
     """
     found = {vm["name"]: host for host, vm in cluster.vms()}
     closed = [host.name for host in cluster.hosts.values() if host.in_maintenance]
     managed, unknown, waiting, silent = [], [], [], cluster.silent
-    for vm in vms:
+    recorded = {entry["name"] for entries in restored.values() for entry in entries}
+    for vm in (vm for vm in vms if str(vm["name"]) not in recorded):
         name = str(vm["name"])
         if name not in found and silent and (cluster.outside or vm.get("host") not in cluster.hosts):
             unknown.append(name)
@@ -138,8 +145,10 @@ def _without_skipped(cluster: Cluster, vms: Sequence[Facts]) -> tuple[list[Facts
             managed.append(vm)
     notes = {
         f"Skipped VMs that may be on {', '.join(silent)}, which is not reachable or not part of this run: "
-        f"{', '.join(unknown)}. Run the play again with all hosts of the cluster. If a host is lost, set 'host' of its "
-        "VMs to another host.": unknown,
+        f"{', '.join(unknown)}. Run the play again with all hosts of the cluster. If a host is lost, run the "
+        "playbook recover.": unknown,
+        f"VMs from before the reinstallation of their host: {', '.join(sorted(recorded))}. They are defined from their "
+        "records. The next run compares them with the inventory.": sorted(recorded),
         f"Skipped VMs of {', '.join(closed)}, which is in maintenance: {', '.join(waiting)}.": waiting,
     }
     return managed, [note for note, names in notes.items() if names]

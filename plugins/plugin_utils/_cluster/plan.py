@@ -58,6 +58,9 @@ class Reader(Protocol):
     def require(self, module: str, **arguments: Any) -> Facts:
         """Return the result of a module. If it fails, the host leaves the play."""
 
+    def answers(self) -> bool:
+        """Return whether the machine responds to a connection. If it does not, it stays in the play."""
+
     def variables_of(self, host: str) -> Facts:
         """Return the inventory variables of a host."""
 
@@ -97,11 +100,11 @@ def check_previews(cluster: Cluster, *modules: str) -> None:
         )
 
 
-def preview_list(host: Reader, module: str, option: str, entries: Sequence[Facts]) -> dict[str, Any]:
+def preview_list(host: Reader, module: str, option: str, entries: Sequence[Facts], **more: Any) -> dict[str, Any]:
     """Return the preview of a module for a list of objects, with the names of those that are `deleted`."""
     if not entries:
         return {}
-    result = host.preview(module, **{option: entries})
+    result = host.preview(module, **{option: entries}, **more)
     absent = {str(entry.get("name")) for entry in entries if entry.get("state") == "absent"}
     return {**result, "deleted": sorted(absent & {line["name"] for line in result.get("plan", ())})}
 

@@ -51,9 +51,16 @@ def _lock_directory(settings: Facts) -> str:
     return f"{pool['target']}/disk-locks" if pool.get("target") and pool.get("type", "dir") in _WITH_FILES else ""
 
 
+def _records(host: str, settings: Facts) -> dict[str, Any] | None:
+    """Return the option of kvm_pool with the pools that can keep the records of VMs."""
+    pools = [pool["name"] for pool in storage_layout(settings["pools"])["checked"] if not pool["read_only"]]
+    return {"host": host, "pools": pools} if pools else None
+
+
 def read(host: Reader) -> dict[str, Any]:
     """Plan the pools of a host. Without changes, this is also the result of the role."""
-    preview = preview_list(host, "kvm_pool", "pools", storage_layout(host.settings["pools"])["pools"])
+    pools = storage_layout(host.settings["pools"])["pools"]
+    preview = preview_list(host, "kvm_pool", "pools", pools, _records=_records(host.name, host.settings))
     return {"kvm_pool": preview, "variables": _results(host, preview, host.name == host.active[0])}
 
 
@@ -93,4 +100,8 @@ def plan_storage(cluster: Cluster) -> Plan:
         Step("compare", (host.name for host in hosts if _checked(host.settings))),
         Step("locks", filter(directories.get, directories)),
     ]
-    return Plan(steps, {name: {"lock_directory": directory} for name, directory in directories.items()})
+    parts = {
+        host.name: {"lock_directory": directories[host.name], "records": _records(host.name, host.settings)}
+        for host in hosts
+    }
+    return Plan(steps, parts)

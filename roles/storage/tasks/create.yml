@@ -2,6 +2,7 @@
 - name: Create the pools
   kvmops.datacenter.kvm_pool:
     pools: "{{ __storage_layout.pools }}"
+    _records: "{{ __storage_part.records or omit }}"
     uri: "{{ storage_uri | default(omit) }}"
   register: __storage_created
 

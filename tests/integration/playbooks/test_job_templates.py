@@ -22,6 +22,7 @@ from tests.integration.support.job_templates import JOB_TEMPLATES, Job, run_job_
 from tests.integration.support.lab import SSH, Lab
 from tests.integration.support.marks import memory_pool
 from tests.integration.support.modules import Modules
+from tests.integration.support.records import cleaned
 
 # These change the hosts permanently, so the tests of onboarding and networks run them.
 TESTED_ELSEWHERE = {"failover_drill", "ha", "network", "onboard", "retire", "site"}
@@ -172,6 +173,23 @@ def test_undelete(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
         assert_success(run_module(FIRST, "kvm_vm", name=f"{NAME}-a", state="absent", remove_disks=True))
         jobs.run("undelete", {"kvm_select": f"{NAME}-a", "kvm_undelete_force": "false"}, FIRST)
         assert lab.domain(FIRST, f"{NAME}-a").UUIDString() == uuid
+
+
+def test_recover(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
+    pool = {"name": f"{NAME}-shared", "target": f"/srv/shared/{NAME}"}
+    with cleaned(lab, NAME, pool["target"]):
+        for host in (FIRST, SECOND):
+            assert_success(run_module(host, "kvm_pool", **pool, _records={"host": host, "pools": [pool["name"]]}))
+        options = {**EMPTY, "disks": [{"name": "root", "size": "1MiB", "pool": pool["name"]}]}
+        uuid = assert_success(run_module(SECOND, "kvm_vm", name=NAME, **options))["vm"]["uuid"]
+        # Ansible cannot connect to the second host.
+        is_lost = f"if inventory_hostname == '{SECOND}' else"
+        off = {
+            "ansible_host": f"{{{{ 'lost' {is_lost} inventory_hostname }}}}",
+            "ansible_ssh_extra_args": f"{{{{ '-o ProxyCommand=false' {is_lost} '' }}}}",
+        }
+        jobs.run("recover", {"kvm_recover_host": SECOND, "kvm_recover_host_is_off": "true"}, FIRST, SECOND, **off)
+        assert lab.domain(FIRST, NAME).UUIDString() == uuid
 
 
 def test_report(jobs: Jobs, domain: Any) -> None:

@@ -13,7 +13,8 @@ import pytest
 
 from tests.integration.playbooks.running import Run, play
 from tests.integration.support.cleaning import remove_all
-from tests.integration.support.lab import Lab, volumes_of
+from tests.integration.support.lab import RECORDS, Lab, volumes_of
+from tests.integration.support.records import forget_store
 
 PREFIX = "t-storage-"
 SHARED_PATH, LOCAL_PATH, MEDIA_PATH = "/srv/shared/t-storage", "/var/lib/t-storage", "/var/lib/t-storage-media"
@@ -26,6 +27,7 @@ OTHER = "Pool '{}' is not the same storage as on h1.lab; use the same storage on
 def clean(lab: Lab) -> None:
     for host in lab.hosts:
         remove_all(lab.libvirt(host), PREFIX)
+        forget_store(lab, host)
         lab.exec(host, "rm", "-rf", LOCAL_PATH, MEDIA_PATH)
     lab.exec("h1", "rm", "-rf", SHARED_PATH)
 
@@ -38,7 +40,7 @@ def cleanup(lab: Lab) -> Iterator[None]:
 
 
 def files(lab: Lab, host: str, path: str) -> list[str]:
-    return lab.exec(host, "ls", "-A", path).split()
+    return [name for name in lab.exec(host, "ls", "-A", path).split() if name != RECORDS]
 
 
 def volume_names(lab: Lab, host: str) -> list[str]:

@@ -22,20 +22,29 @@ from ..vms.state import Status, current_status, last_known_cib
 
 
 class RecordedVm(TypedDict):
-    """A VM that can be defined from its record. `memory` is in MiB, and `avoid` has inventory names."""
+    """A VM whose record names `host`. `memory` is in MiB, and `avoid` has inventory names."""
 
     name: str
     uuid: str
+    host: str
     running: bool
     memory: int
+    vcpus: int
     ha: bool
     avoid: list[str]
 
 
 def _plain(record: Mapping[str, Any]) -> RecordedVm:
-    memory = memory_of(parse_xml(record["xml"]))
+    xml = parse_xml(record["xml"])
     return RecordedVm(
-        name=record["name"], uuid=record["uuid"], running=record["running"], memory=memory, ha=False, avoid=[]
+        name=record["name"],
+        uuid=record["uuid"],
+        host=record["host"],
+        running=record["running"],
+        memory=memory_of(xml),
+        vcpus=int(xml.findtext("vcpu") or 1),
+        ha=False,
+        avoid=[],
     )
 
 
@@ -49,9 +58,18 @@ def cluster_vms(host: Hypervisor) -> dict[str, ClusterVm]:
     return {vm.uuid: vm for vm in read_vms(last_known_cib(host).find("configuration")).values()}
 
 
-def _in_cluster(member: Member, vm: ClusterVm) -> RecordedVm:
-    avoid = [member.peers.get(node, {}).get("host", node) for node in vm.avoid]
-    return RecordedVm(name=vm.name, uuid=vm.uuid, running=vm.state == "running", memory=vm.memory, ha=True, avoid=avoid)
+def _in_cluster(member: Member, vm: ClusterVm, node: str) -> RecordedVm:
+    avoid = [member.peers.get(other, {}).get("host", other) for other in vm.avoid]
+    return RecordedVm(
+        name=vm.name,
+        uuid=vm.uuid,
+        host=node,
+        running=vm.state == "running",
+        memory=vm.memory,
+        vcpus=0,
+        ha=True,
+        avoid=avoid,
+    )
 
 
 def obsolete_domains(host: Hypervisor, store: Store) -> list[Any]:
@@ -77,7 +95,7 @@ def _missing_in_cluster(host: Hypervisor, member: Member) -> Iterator[RecordedVm
     for vm in cluster_vms(host).values():
         if vm.state == "stopped" and not vm.held_by and domain_with(host, vm.uuid) is None:
             with suppress(KvmError):
-                yield from [_in_cluster(member, vm)] if member.host_of(vm.uuid) == member.node else []
+                yield from [_in_cluster(member, vm, member.node)] if member.host_of(vm.uuid) == member.node else []
 
 
 def obsolete_names(host: Hypervisor) -> list[str]:
@@ -94,12 +112,12 @@ def own_records(host: Hypervisor) -> dict[str, Any]:
 
 
 def is_fenced(host: Hypervisor, status: Status, node: str) -> bool:
-    """Return whether a node is offline, and the last attempt to fence it has succeeded."""
+    """Return whether a node is offline, and the cluster has fenced it."""
     state = status.nodes.get(node)
     if not state or state["online"] or state["unclean"]:
         return False
     code, output, _error = host.run_unchecked(["stonith_admin", "--history", node, "--output-as=xml"])
-    return not code and bool(parse_xml(output).xpath("fence_history/fence_event[1][@status='success']"))
+    return not code and bool(parse_xml(output).xpath("//fence_event[@status='success']"))
 
 
 def records_of(host: Hypervisor, name: str) -> dict[str, Any]:
@@ -121,7 +139,9 @@ def records_of(host: Hypervisor, name: str) -> dict[str, Any]:
         node, status = node_of(member, name), current_status(host)
         own = (record["uuid"] for record in read_records(member.directory, unread) if record["host"] == node)
         vms = (managed[uuid] for uuid in own if uuid in managed)
-        result["vms"] += [_in_cluster(member, vm) for vm in vms if not (node == member.node and host.domain(vm.name))]
+        result["vms"] += [
+            _in_cluster(member, vm, node) for vm in vms if not (node == member.node and host.domain(vm.name))
+        ]
         result["fenced"] = is_fenced(host, status, node)
     if unread:
         raise KvmError(f"The VMs of {name} are unknown, because {unread[0].partition(': ')[2]}")

@@ -13,22 +13,40 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, libvirt_errors
 from ..._ha.vms.member import read_member
 from ..._libvirt.maintenance import read_maintenance
-from ..._storage.usage.in_use import image_use
+from ..._libvirt.record_store import read_store
+from ..._storage.usage.in_use import own_shared_images
 from ..._vm.lifecycle.facts import read_vms
 from .capacity import hardware_facts
 
-PARTS = ("addresses", "capacity", "ha", "images", "snapshots")
+PARTS = ("addresses", "capacity", "ha", "images", "records", "snapshots")
 _VM_KEYS = ("name", "state", "uuid", "vcpus", "memory", "template", "fleet", "project", "owner", "tags", "metadata")
 
 
-def host_state(host: Hypervisor, parts: Collection[str]) -> dict[str, Any]:
-    """Return the VMs and the maintenance state of a host, and the requested `PARTS`."""
+def host_state(host: Hypervisor, parts: Collection[str], records_of: str = "") -> dict[str, Any]:
+    """Return the VMs and the maintenance state of a host, the requested `PARTS`, and the records of another host."""
+    records = _records(host, parts, records_of)
     vms = read_vms(host, None, "addresses" in parts, brief=True, with_snapshots="snapshots" in parts)
-    state = {"vms": [_summary(vm) for vm in vms if vm["state"] != "absent"], "maintenance": read_maintenance(host)}
+    vms = [vm for vm in vms if vm["name"] not in records.get("obsolete", ())]
+    state = {
+        **records,
+        "vms": [_summary(vm) for vm in vms if vm["state"] != "absent"],
+        "maintenance": read_maintenance(host),
+    }
     with libvirt_errors(f"{host.uri}: read the status of the host"):
         capacity = {"capacity": hardware_facts(host.connection)} if "capacity" in parts else {}
-    images = {"images_in_use": image_use(host).shared_images()} if "images" in parts else {}
+    images = {"images_in_use": own_shared_images(host)} if "images" in parts else {}
     return {**state, **capacity, **images, **({"ha": _ha(host)} if "ha" in parts else {})}
+
+
+def _records(host: Hypervisor, parts: Collection[str], other: str) -> dict[str, Any]:
+    """Return what the records on shared storage say. `obsolete` definitions are no VMs of this host."""
+    if not (other or read_store(host) or ("records" in parts and read_member(host))):
+        return {}
+    from ..._ha.recovery import state
+
+    own = {"records": state.own_records(host)} if "records" in parts else {}
+    lost = {"records_of": state.records_of(host, other)} if other else {}
+    return {"obsolete": state.obsolete_names(host), **own, **lost}
 
 
 def _summary(vm: dict[str, Any]) -> dict[str, Any]:
