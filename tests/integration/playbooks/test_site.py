@@ -17,7 +17,8 @@ import yaml
 
 from tests.integration.playbooks.running import INVENTORY, Run, play, run_playbook
 from tests.integration.support.cleaning import remove_all
-from tests.integration.support.lab import Lab, domain_dump, network_dump, pool_dump
+from tests.integration.support.lab import RECORDS, Lab, domain_dump, network_dump, pool_dump
+from tests.integration.support.records import forget_store
 
 PREFIX = "t-site-"
 NAMES = ("web01", "web02", "web03", "db01")
@@ -73,6 +74,8 @@ def clean(lab: Lab) -> None:
     """Remove all objects of these tests from all hosts."""
     for host in lab.hosts:
         remove_all(lab.libvirt(host), PREFIX)
+        forget_store(lab, host)
+    lab.exec("h1", "sh", "-c", f"rm -rf /srv/shared/{RECORDS} /srv/shared/*/{RECORDS}")
 
 
 def vm_hosts(lab: Lab) -> dict[str, str]:

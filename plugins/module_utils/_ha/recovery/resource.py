@@ -25,7 +25,7 @@ from ..vms.records import keep_records, with_store
 from ..vms.state import current_status
 from .changes import Discard, RemoveObsolete
 from .plan import cluster_problem, exclusive_disks, overlays_of, plan_in_cluster, plan_in_store
-from .state import cluster_vms, node_of, obsolete_domains
+from .state import cluster_vms, obsolete_domains
 
 DEFINED, DISCARDED, _REMOVED = "defined", "discarded", "removed"
 
@@ -60,7 +60,7 @@ class _Planner:
         """Return the record of a VM and its content, or None if it no longer names the host of the spec."""
         member, store = self._member, self._store
         if member and spec.uuid in self._managed:
-            record, former = Record(member.directory, member.node, spec.uuid), node_of(member, spec.host)
+            record, former = Record(member.directory, member.node, spec.uuid), member.node_of(spec.host)
         elif store:
             record, former = store.record(spec.uuid), spec.host
         else:

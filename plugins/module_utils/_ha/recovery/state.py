@@ -48,22 +48,17 @@ def _plain(record: Mapping[str, Any]) -> RecordedVm:
     )
 
 
-def node_of(member: Member, name: str) -> str:
-    """Return the node of Pacemaker for the inventory name of a host."""
-    return next((node for node, peer in member.peers.items() if peer.get("host") == name), name)
-
-
 def cluster_vms(host: Hypervisor) -> dict[str, ClusterVm]:
     """Return the VMs with high availability by UUID."""
     return {vm.uuid: vm for vm in read_vms(last_known_cib(host).find("configuration")).values()}
 
 
 def _in_cluster(member: Member, vm: ClusterVm, node: str) -> RecordedVm:
-    avoid = [member.peers.get(other, {}).get("host", other) for other in vm.avoid]
+    avoid = list(map(member.name_of, vm.avoid))
     return RecordedVm(
         name=vm.name,
         uuid=vm.uuid,
-        host=node,
+        host=member.name_of(node),
         running=vm.state == "running",
         memory=vm.memory,
         vcpus=0,
@@ -136,7 +131,7 @@ def records_of(host: Hypervisor, name: str) -> dict[str, Any]:
         ]
         result.update(local=store.index(name)["local"], has_records=store.index_file(name).exists())
     if member:
-        node, status = node_of(member, name), current_status(host)
+        node, status = member.node_of(name), current_status(host)
         own = (record["uuid"] for record in read_records(member.directory, unread) if record["host"] == node)
         vms = (managed[uuid] for uuid in own if uuid in managed)
         result["vms"] += [

@@ -57,7 +57,7 @@ def converge_trash(host: Hypervisor, params: Mapping[str, Any], dry_run: bool) -
     vms = [entry.name for entry in selected if entry.kind == VM and state != LISTED]
     with lock_vms(host, vms, dry_run):
         outcomes = converge(host, resource, selected, dry_run)
-        if vms:
+        if vms and not dry_run:
             keep_records(host, vms)
     if state == ABSENT and not dry_run:
         tidy(host)
