@@ -84,8 +84,8 @@ class ActionModule(ActionBase):
         directory = Path(self._task.get_path().rpartition(":")[0]).parent
         for step in [*([Step("notes", lines=plan.notes)] if plan.notes else []), *plan.steps]:
             hosts = step.get("hosts", cluster.hosts)
-            files = (folder / f"{step['name']}.yml" for folder in (directory, _SHARED))
-            item = {**step, "cluster": cluster.first.name, "file": str(next(filter(Path.is_file, files)))}
+            own, shared = (folder / f"{step['name']}.yml" for folder in (directory, _SHARED))
+            item = {**step, "cluster": cluster.first.name, "file": str(own if own.is_file() else shared)}
             if len(hosts) == len(cluster.hosts):
                 yield item
             elif hosts:

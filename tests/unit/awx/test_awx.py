@@ -18,7 +18,7 @@ from pathlib import Path
 import jsonschema
 import pytest
 import yaml
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables import VARIABLES
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declarations import inventory_options
 
 from tests.integration.support.job_templates import JOB_TEMPLATES, survey_variables
 from tests.unit.awx.fake_awx import FakeAwx
@@ -97,7 +97,7 @@ def test_every_playbook_has_a_job_template() -> None:
 
 def test_surveys_set_variables_of_the_playbooks() -> None:
     asked = {variable for template in JOB_TEMPLATES.values() for variable in template["survey"]}
-    assert asked - {f"kvm_{name}" for name in VARIABLES["kvm_"]} == set()
+    assert asked - set(inventory_options()) == set()
 
 
 def test_jobs_of_workflow_and_schedules_need_no_answers_and_use_the_inventory() -> None:

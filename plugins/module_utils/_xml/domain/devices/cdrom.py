@@ -73,8 +73,8 @@ class Medium(Text):
     def read(self, node: Any) -> Any:
         return _medium_of(node)
 
-    def matches(self, current: Any, requested: Any) -> bool:
-        return bool(current) == bool(requested) and (current or {}).items() <= (requested or {}).items()
+    def matches(self, current: Any, desired: Any) -> bool:
+        return bool(current) == bool(desired) and (current or {}).items() <= (desired or {}).items()
 
     def write(self, node: Any, value: Any) -> None:
         """Insert or eject the medium, and remove the backing chain of the previous one."""

@@ -53,10 +53,10 @@ class TypedElement(Element):
         return {name: value for name, value in super().read(node).items() if cls.supports(node, name)}
 
     @classmethod
-    def edit(cls, node: Any, requested: Mapping[str, Any]) -> list[PropertyChange]:
+    def edit(cls, node: Any, desired: Mapping[str, Any]) -> list[PropertyChange]:
         """Set the requested fields. Raise ValidationError if the resulting element does not support one of them."""
-        edits = super().edit(node, requested)
-        cls.validate(node, {name: value for name, value in requested.items() if value is not None})
+        edits = super().edit(node, desired)
+        cls.validate(node, {name: value for name, value in desired.items() if value is not None})
         return edits
 
     @classmethod

@@ -81,8 +81,8 @@ class UtcTimestamp(PatternText):
             timestamp = timestamp.astimezone(timezone.utc)
         return timestamp.strftime("%Y-%m-%dT%H:%M:%S")
 
-    def matches(self, current: Any, requested: Any) -> bool:
-        return (current or "") == requested
+    def matches(self, current: Any, desired: Any) -> bool:
+        return (current or "") == desired
 
     def write(self, node: Any, value: Any) -> None:
         super().write(node, value or None)

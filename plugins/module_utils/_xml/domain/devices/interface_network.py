@@ -139,8 +139,8 @@ class Trunk(Boolean):
     def write(self, node: Any, value: Any) -> None:
         super().write(node, value or None)
 
-    def matches(self, current: Any, requested: Any) -> bool:
-        return bool(current) == bool(requested)
+    def matches(self, current: Any, desired: Any) -> bool:
+        return bool(current) == bool(desired)
 
 
 class Native(Integer):
@@ -286,17 +286,15 @@ class Parameters(KeyValueMap):
             raise ValidationError(f"{self.name}: invalid value '{text[:60]}'; use a value such as IP: 192.0.2.5.")
         return text
 
-    def matches(self, current: Any, requested: Any) -> bool:
+    def matches(self, current: Any, desired: Any) -> bool:
         """Return whether the requested parameters have the requested values in any order."""
         existing = current or {}
-        return all(sorted(existing.get(name, ())) == values for name, values in (requested or {}).items())
+        return all(sorted(existing.get(name, ())) == values for name, values in (desired or {}).items())
 
-    def edits(self, current: Any, requested: Any) -> list[PropertyChange]:
+    def edits(self, current: Any, desired: Any) -> list[PropertyChange]:
         """Return one change with all changed parameters, or an empty list."""
         existing = current or {}
-        changed = {
-            name: values for name, values in (requested or {}).items() if sorted(existing.get(name, ())) != values
-        }
+        changed = {name: values for name, values in (desired or {}).items() if sorted(existing.get(name, ())) != values}
         before = {name: existing.get(name, []) for name in changed}
         return [PropertyChange(self.name, before, changed, self, changed)] if changed else []
 

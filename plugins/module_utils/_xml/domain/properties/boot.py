@@ -133,9 +133,9 @@ class BootElement(Element):
     serial = Boolean("bios/@useserial", "Show the messages of the BIOS on the serial port.")
 
     @classmethod
-    def normalize(cls, desired: Mapping[str, Any]) -> dict[str, Any]:
+    def normalize(cls, params: Mapping[str, Any]) -> dict[str, Any]:
         """Return the normalized values. A timeout enables the menu."""
-        values = super().normalize(desired)
+        values = super().normalize(params)
         return {"menu": True, **values} if "menu_timeout" in values else values
 
     @classmethod
@@ -287,9 +287,9 @@ class Smbios(Element):
     )
 
     @classmethod
-    def normalize(cls, desired: Mapping[str, Any]) -> dict[str, Any]:
+    def normalize(cls, params: Mapping[str, Any]) -> dict[str, Any]:
         """Return the normalized values. Any SMBIOS value implies the mode sysinfo."""
-        values = super().normalize(desired)
+        values = super().normalize(params)
         blocks = [value for name, value in values.items() if name in _BLOCKS]
         has_values = any(any(value.values()) if isinstance(value, dict) else value for value in blocks)
         return {"mode": "sysinfo", **values} if has_values else values

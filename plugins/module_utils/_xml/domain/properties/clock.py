@@ -119,9 +119,9 @@ class ClockElement(Element):
     )
 
     @classmethod
-    def normalize(cls, desired: Mapping[str, Any]) -> dict[str, Any]:
+    def normalize(cls, params: Mapping[str, Any]) -> dict[str, Any]:
         """Return the normalized values, with the offset that the other options imply."""
-        values = super().normalize(desired)
+        values = super().normalize(params)
         offsets = {_REQUIRED_OFFSETS[name] for name in values if name in _REQUIRED_OFFSETS}
         return {"offset": offsets.pop(), **values} if len(offsets) == 1 and "offset" not in values else values
 

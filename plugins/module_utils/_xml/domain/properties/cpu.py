@@ -209,9 +209,9 @@ class CpuElement(Element):
     )
 
     @classmethod
-    def normalize(cls, desired: Mapping[str, Any]) -> dict[str, Any]:
+    def normalize(cls, params: Mapping[str, Any]) -> dict[str, Any]:
         """Return the normalized values. A model implies the mode custom."""
-        values = super().normalize(desired)
+        values = super().normalize(params)
         return {"mode": "custom", **values} if values.get("model") else values
 
     @classmethod

@@ -115,9 +115,9 @@ class Hyperv(Element):
     avic = StateFlag("avic", "Allow hardware APIC virtualization together with O(features.hyperv.synic).")
 
     @classmethod
-    def normalize(cls, desired: Mapping[str, Any]) -> dict[str, Any]:
+    def normalize(cls, params: Mapping[str, Any]) -> dict[str, Any]:
         """Return the normalized values, with the features that they require."""
-        values = super().normalize(desired)
+        values = super().normalize(params)
         required = {name: True for name, option in _DEPENDENT_OPTIONS.items() if values.get(option) is not None}
         return {**required, **values}
 

@@ -50,9 +50,9 @@ class MemoryBackingElement(Element):
     )
 
     @classmethod
-    def normalize(cls, desired: Mapping[str, Any]) -> dict[str, Any]:
+    def normalize(cls, params: Mapping[str, Any]) -> dict[str, Any]:
         """Return the normalized values. A page size enables huge pages."""
-        values = super().normalize(desired)
+        values = super().normalize(params)
         return {"hugepages": True, **values} if values.get("hugepage_size") else values
 
     @classmethod

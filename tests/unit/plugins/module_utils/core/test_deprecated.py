@@ -16,7 +16,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.deprecated
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.template_defaults import same_defaults
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._entries import entry_errors
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables import misspelled_variables
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declarations import misspelled_variables
 
 from tests.unit.options import MODULES, ROOT, arguments_with, options_in, spec_of
 

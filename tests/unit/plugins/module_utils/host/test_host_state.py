@@ -11,7 +11,7 @@ from typing import Any
 import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts import state
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts import capacity, state
 
 DOMAIN = "<domain type='test'><name>{}</name><memory>1024</memory><os><type>hvm</type></os></domain>"
 POOL = "<pool type='dir'><name>another</name><target><path>/another</path></target></pool>"
@@ -56,7 +56,7 @@ def test_cpu_and_memory(host: Hypervisor) -> None:
 
 def test_available_memory_includes_caches(host: Hypervisor, monkeypatch: pytest.MonkeyPatch) -> None:
     stats = {"total": 8000, "free": 1000, "buffers": 200, "cached": 3000}
-    monkeypatch.setattr(state, "_memory_stats", lambda _connection: stats)
+    monkeypatch.setattr(capacity, "_memory_stats", lambda _connection: stats)
     facts, _problems = state.read_host(host)
     sizes = [facts[name] for name in ("memory", "memory_free", "memory_available")]
     assert sizes == [8000 * 1024, 1000 * 1024, 4200 * 1024]
