@@ -61,6 +61,9 @@ _BLOCK_POOLS = ("logical", "disk", "iscsi", "scsi", "mpath", "zfs")
 # Interface types that domainXMLToNative can convert safely (see _without_host_devices).
 _SAFE_INTERFACE_TYPES = ("network", "bridge", "direct", "user", "ethernet")
 
+# The first version of QEMU without its own virtiofsd. The separate program does not support locks.
+_SEPARATE_VIRTIOFSD = 8_000_000
+
 
 class PlanContext:
     """Read-only view of the host for planning a VM."""
@@ -325,9 +328,20 @@ class PlanContext:
         without this call validate the XML when the domain is defined. Host devices are removed from the XML, because
         they only have to exist when the VM starts.
         """
+        self._check_virtiofs_locks(vm, xml, current)
         error = self._validation_error(xml)
         if error is not None and not (current and self._validation_error(current)):
             raise ValidationError(str(from_libvirt_error(error, f"VM '{vm}'"))) from error
+
+    def _check_virtiofs_locks(self, vm: str, xml: str, current: str) -> None:
+        """Refuse new locks that virtiofsd does not support. libvirt accepts them, but the VM would not start."""
+        added = _virtiofs_locks(xml) - _virtiofs_locks(current)
+        if added and self._host.connection.getVersion() >= _SEPARATE_VIRTIOFSD:
+            target, option = min(added)
+            raise ValidationError(
+                f"VM '{vm}': file system {target} has daemon.{option}, but virtiofsd does not support locks with QEMU "
+                "8.0 and newer; set it to false."
+            )
 
     def _validation_error(self, xml: str) -> Any | None:
         """Return the libvirt error for a domain XML, or None."""
@@ -348,6 +362,17 @@ class PlanContext:
             (nic, domain.findtext("name")) for domain in self._domains() for nic in domain.iterfind("devices/interface")
         )
         return {mac_of(nic): name for nic, name in nics}
+
+
+def _virtiofs_locks(xml: str) -> set[tuple[str, str]]:
+    """Return the mount tag and the option of each lock that is turned on in a domain XML, which can be empty."""
+    locks = parse_xml(xml).iterfind("devices/filesystem/binary/lock") if xml else ()
+    return {
+        (lock.xpath("string(../../target/@dir)"), option)
+        for lock in locks
+        for attribute, option in (("posix", "posix_lock"), ("flock", "flock"))
+        if lock.get(attribute) == "on"
+    }
 
 
 def _without_host_devices(xml: str) -> str:

@@ -53,6 +53,38 @@ def test_check_definition(xml: str, current: str, message: str) -> None:
         PlanContext(Hypervisor(DefinitionCheck(), "fake:///")).check_definition("web01", xml, current)
 
 
+class QemuConnection(DefinitionCheck):
+    """A connection to a host with a version of QEMU."""
+
+    def __init__(self, version: int) -> None:
+        self.version = version
+
+    def getVersion(self) -> int:
+        return self.version
+
+
+def with_locks(attributes: str) -> str:
+    filesystem = f"<filesystem><binary><lock {attributes}/></binary><target dir='data'/></filesystem>"
+    return f"<domain><devices>{filesystem}</devices></domain>"
+
+
+@pytest.mark.parametrize(
+    ("version", "locks", "current", "message"),
+    [
+        (10_000_000, "posix='on'", "", r"^VM 'web01': file system data has daemon.posix_lock, .*; set it to false"),
+        (8_000_000, "posix='off' flock='on'", with_locks("flock='off'"), "has daemon.flock"),
+        (7_002_022, "posix='on' flock='on'", "", ""),
+        (10_000_000, "posix='off' flock='off'", with_locks("posix='on'"), ""),
+        # A VM from before an upgrade can still be changed.
+        (10_000_000, "posix='on'", with_locks("posix='on'"), ""),
+    ],
+)
+def test_virtiofs_locks(version: int, locks: str, current: str, message: str) -> None:
+    context = PlanContext(Hypervisor(QemuConnection(version), "fake:///"))
+    with raises(ValidationError, message):
+        context.check_definition("web01", with_locks(locks), current)
+
+
 class RecordingConnection:
     """A connection that records the checked definition."""
 
