@@ -152,10 +152,12 @@ class Release:
 
 
 def parse_release(text: str) -> Release:
-    """Return the release in the content of /etc/os-release."""
+    """Return the release in the content of /etc/os-release. As in a shell, the last line with a name counts."""
+    last_first = "\n".join(reversed(text.splitlines()))
 
     def field(name: str) -> str:
-        return (setting(text, name) or "").strip("\"'")
+        value = (setting(last_first, name) or "").strip("\"'")
+        return value if name == "PRETTY_NAME" else value.lower()
 
     is_rhel = field("PLATFORM_ID").startswith("platform:el") or "rhel" in field("ID_LIKE").split()
     own, name = "rhel" if is_rhel else field("ID"), field("PRETTY_NAME") or "This operating system"

@@ -41,6 +41,8 @@ def packages_of(fields):
         ("ID=debian", "Debian", True),
         ('ID=ubuntu;ID_LIKE=debian;VERSION_ID="24.04"', "Ubuntu", True),
         ('ID=ubuntu;ID_LIKE=debian;VERSION_ID="22.04"', "Ubuntu", False),
+        ('ID=Ubuntu;ID_LIKE=debian;VERSION_ID="22.04"', "Ubuntu", False),
+        ('ID=debian;VERSION_ID="11";VERSION_ID="12"', "Debian", True),
         ('ID=linuxmint;ID_LIKE="ubuntu debian";VERSION_ID="22"', "Ubuntu", True),
         ('ID="rhel";VERSION_ID="9.0";PLATFORM_ID="platform:el9"', "RHEL", False),
         ('ID="rocky";VERSION_ID="8.10";PLATFORM_ID="platform:el8"', "RHEL", False),
