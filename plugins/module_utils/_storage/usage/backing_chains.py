@@ -6,6 +6,8 @@
 libvirt generates the profile of a VM from its XML. If a disk names a backing image, the images below are not looked up.
 Such a chain is incomplete if a disk with a backing image, such as a linked clone, has got a snapshot: libvirt leaves
 the images that it has detected out of the configuration, and out of the XML for migrations and saved states.
+If a disk names no backing image, its chain is looked up, but only in files that virt-aa-helper may read. In most
+directories, that depends on their suffix, and virsh gives an overlay the name of its snapshot as suffix.
 
 Source: src/security/virt-aa-helper.c of libvirt.
 """
@@ -19,6 +21,9 @@ from ..._core.libs import etree
 from ..._xml.domain.devices.disk import source_at, source_of
 from ..._xml.xml import parse_xml
 from .image_links import backing_of
+
+# The usual suffixes of qcow2 images that the profile of virt-aa-helper allows in all directories.
+_READABLE = (".qcow2", ".img")
 
 
 def backing_element(path: str, image_format: str) -> Any:
@@ -39,6 +44,8 @@ def has_apparmor(host: Hypervisor) -> bool:
 def complete_chains(host: Hypervisor, tree: Any) -> bool:
     """Add the missing ends of backing chains to a domain XML, if the host has AppArmor. Return whether it changed."""
     ends = tree.xpath("devices/disk//backingStore[source/@file][not(backingStore)]")
+    disks = tree.xpath("devices/disk[driver/@type='qcow2'][source/@file][not(backingStore)]")
+    ends += [disk for disk in disks if not source_of(disk).endswith(_READABLE)]
     if not (ends and has_apparmor(host)):
         return False
     for end in ends:
@@ -47,7 +54,7 @@ def complete_chains(host: Hypervisor, tree: Any) -> bool:
 
 
 def _extend(host: Hypervisor, layer: Any) -> None:
-    backing = backing_of(host, source_of(layer), layer.xpath("string(format/@type)") or "raw")
+    backing = backing_of(host, source_of(layer), layer.xpath("string(format/@type | driver/@type)") or "raw")
     # A damaged header can name an image above it. Formats are never guessed.
     above = layer.xpath("ancestor-or-self::*/source/@*")
     if backing and backing.format and backing.path.startswith("/") and backing.path not in above:

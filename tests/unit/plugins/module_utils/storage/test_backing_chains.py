@@ -17,7 +17,8 @@ def disk(*images):
     """Return a domain with a disk of images such as "top.qcow2", from the top."""
     layers = (f"<backingStore><format type='{name.split('.')[1]}'/><source file='/{name}'/>" for name in images[1:])
     chain = "".join(layers) + "</backingStore>" * len(images[1:])
-    return etree.fromstring(f"<domain><devices><disk><source file='/{images[0]}'/>{chain}</disk></devices></domain>")
+    top = f"<driver type='{'raw' if images[0].endswith('.raw') else 'qcow2'}'/><source file='/{images[0]}'/>"
+    return etree.fromstring(f"<domain><devices><disk>{top}{chain}</disk></devices></domain>")
 
 
 # The security model of the host, the images in the XML, the format in the header of b, and the added images.
@@ -25,6 +26,8 @@ CHAINS = {
     "incomplete": ("apparmor", ["a.qcow2", "b.qcow2"], "qcow2", ["/c.qcow2", "/d.raw"]),
     "complete": ("apparmor", ["a.qcow2", "b.qcow2", "c.qcow2", "d.raw"], "qcow2", []),
     "libvirt reads the whole chain": ("apparmor", ["b.qcow2"], "qcow2", []),
+    "libvirt may not read the overlay": ("apparmor", ["b.s1"], "qcow2", ["/c.qcow2", "/d.raw"]),
+    "a raw disk": ("apparmor", ["b.raw"], "qcow2", []),
     "a guest has written a header": ("apparmor", ["a.qcow2", "b.raw"], "qcow2", []),
     "unknown format": ("apparmor", ["a.qcow2", "b.qcow2"], "", []),
     "a loop": ("apparmor", ["c.qcow2", "b.qcow2"], "qcow2", []),
