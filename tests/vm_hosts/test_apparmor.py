@@ -119,9 +119,14 @@ def test_full_clone_with_ignition_and_kernel(vm: MarkedVm) -> None:
     assert writable(HOST, vm.name, *chain(vm), kernel) == [vm.path()]
 
 
-def test_stateless_vm(vm: MarkedVm) -> None:
+def test_stateless_vm(vm: MarkedVm, golden: str) -> None:
     vm.ensure(**CLONE, stateless=True)
-    assert writable(HOST, vm.name, *chain(vm)) == chain(vm)[:1]
+    overlay, root, _golden = chain(vm)
+    # libvirt generates the profile before it adds the overlay, so only QEMU keeps the disk read-only.
+    assert writable(HOST, vm.name, overlay, root, golden) == [overlay, root]
+    before = vm.digest(root)
+    vm.write(1)
+    assert (vm.read(), vm.digest(root)) == (1, before)
 
 
 def test_uefi_and_tpm_are_reverted(vm: MarkedVm, golden: str) -> None:
