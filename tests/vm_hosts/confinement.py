@@ -10,15 +10,21 @@ import shlex
 from tests.vm_hosts.resets import on
 
 # Root owns the files or overrides their mode, so only the profile can prevent opening them.
+# Some rules only apply to the owner of a file, such as that for UEFI variables in Debian 12.
 _WRITABLE = """
 import os, sys
 os.write(os.open("/proc/self/attr/apparmor/current", os.O_WRONLY), f"changeprofile {sys.argv[1]}".encode())
 for path in sys.argv[2:]:
-    try:
-        os.open(path, os.O_WRONLY)
-    except PermissionError:
-        continue
-    print(path)
+    for user in (0, os.stat(path).st_uid):
+        os.seteuid(user)
+        try:
+            os.open(path, os.O_WRONLY)
+        except PermissionError:
+            continue
+        finally:
+            os.seteuid(0)
+        print(path)
+        break
 """
 
 
