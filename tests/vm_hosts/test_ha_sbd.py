@@ -122,6 +122,17 @@ def test_the_minority_resets_itself_before_its_vm_starts_elsewhere() -> None:
     assert writable(running[0], VM, OVERLAY, BASE) == [OVERLAY]
 
 
+def test_the_cluster_migrates_a_linked_clone_after_its_first_snapshot() -> None:
+    source, destination = ("v2", "v3") if on("v2", QEMU) else ("v3", "v2")
+    assert_success(Modules(str(INVENTORY))(source, "kvm_snapshot", vm=VM, name="s1"))
+    on(source, f"crm_resource -r vm-{VM} --move --node {destination}; crm_resource --wait")
+    # After a failed migration, the cluster would boot the VM.
+    assert on(destination, f"virsh domstate --reason {VM}") == "running (migrated)"
+    top = on(destination, f"virsh domblklist {VM}").split()[-1]
+    assert writable(destination, VM, top, OVERLAY, BASE) == [top]
+    on(source, f"crm_resource -r vm-{VM} --clear; crm_resource --wait")
+
+
 def test_the_steps_of_the_error_add_a_disk_while_the_vm_runs() -> None:
     processes = [on(host, QEMU) for host in HOSTS]
     assert any(processes)
