@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from .loop_results import SKIPPED
 from .moves import Move, check_steps, choose, routes
 from .picture import ACTIVE, Cluster, Facts, Host
 from .plan import Plan, Reader, Step, read_state, refuse
@@ -26,7 +27,9 @@ def check(settings: Facts) -> Iterator[str]:
 
 def read(host: Reader) -> dict[str, Any]:
     """Read the VMs of a host, its load, and its cluster for high availability."""
-    return read_state(host, "capacity", "ha")
+    # The result of the role on hosts that migrate nothing.
+    result = {**SKIPPED, "results": []}
+    return {**read_state(host, "capacity", "ha"), "variables": {"host_maintenance_result": result}}
 
 
 def _enters(cluster: Cluster) -> bool:

@@ -50,7 +50,7 @@ def read(host: Reader) -> dict[str, Any]:
     }
     # A deletion depends on the images that the other hosts use.
     if any(entry.get("state") == "absent" for entry in templates.values()):
-        return {**facts, **read_state(host, "images")}
+        return {**facts, **read_state(host, "images"), "variables": _results(SKIPPED, SKIPPED)}
     own = facts["all" if host.name == host.active[0] else "local"]
     result = host.preview("kvm_template", templates=[templates[index] for index in own]) if own else SKIPPED
     is_copy = bool(_peers(settings, host.name, host.active[0]))

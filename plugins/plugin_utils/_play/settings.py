@@ -103,6 +103,8 @@ class Settings(Mapping[str, Any]):
         value = option.get("default") if value is None else value
         if value is None:
             return None
+        if name == f"{self._role}_hosts" and isinstance(value, str):
+            raise ValidationError(f"{name} is text; set it to a list of names.")
         if name in ENTRY_VARIABLES:
             check_entries(ENTRY_VARIABLES[name], value)
         problems = argument_errors({self._label(name): option}, {self._label(name): value})

@@ -127,6 +127,7 @@ def output_of(
     ("variables", "play", "message"),
     [
         ({"ha_watchdog_hosts": []}, {}, "h1 is not in ha_watchdog_hosts"),
+        ({"ha_watchdog_hosts": "h1,h2"}, {}, "set it to a list of names"),
         ({"ha_watchdog_hots": ["h1"]}, {}, "does not exist; did you mean"),
         ({"ha_watchdog_reserved_memory": "much"}, {}, "is not a whole number"),
         ({}, {"serial": 1}, "so they must run together"),
