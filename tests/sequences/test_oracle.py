@@ -73,5 +73,5 @@ def test_shrinking_keeps_only_the_necessary_steps_and_faults():
             fails = any(step.seed == 3 for step in steps) and necessary[1] in steps
             return Outcome(steps, problem="wrong content" if fails else "")
 
-    runner = FailsWithTwoSteps([], has_trash=False)
+    runner = FailsWithTwoSteps([], has_trash=False, has_records=False)
     assert runner.shrink(runner.run([Step("step", seed, ("kill", 1)) for seed in range(20)])).steps == necessary
