@@ -21,7 +21,6 @@ from typing import Any
 
 from .._core.dataclass import dataclass
 from .._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
-from .._xml.xml import parse_xml
 from .vm_record import FORMAT, Record, read_file, write_file
 
 RECORDS = ".kvmops-records"
@@ -134,5 +133,9 @@ def read_store(host: Hypervisor) -> Store | None:
     """Return the store, or None if this host has none, or no longer has its pool."""
     store = read_settings(host)
     pool = store and host.pool(store.pool)
-    target = parse_xml(pool.XMLDesc(0)).findtext("target/path") if pool else None
+    if not pool:
+        return None
+    from .._xml.xml import parse_xml
+
+    target = parse_xml(pool.XMLDesc(0)).findtext("target/path")
     return store if store and target == os.path.dirname(store.directory) else None

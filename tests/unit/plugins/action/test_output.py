@@ -24,6 +24,7 @@ def output_of(program: str, *arguments: str) -> str:
     """Return the output of a program of Ansible, without the configuration of the repository."""
     local = ["-i", "localhost,", "-c", "local", "-e", f"ansible_python_interpreter={sys.executable}"]
     environment = {**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(ROOT / ".cache/collections")}
+    environment.pop("ANSIBLE_CONFIG", None)
     command = [str(Path(sys.executable).with_name(program)), *local, *arguments]
     result = subprocess.run(command, cwd="/", env=environment, input="", capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stdout + result.stderr

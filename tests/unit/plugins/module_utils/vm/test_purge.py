@@ -76,7 +76,7 @@ def test_purge_unlisted_members_of_the_fleet(
     assert vms_to_purge(host, listed, **params) == expected
 
 
-ALL_VMS = "would delete all of its VMs on this host ({}); list the VMs to keep, or set 'purge_all: true'."
+ALL_VMS = "would delete all of its VMs on this host ({}); list the VMs to keep, or set purge_all to true."
 TOO_MANY = "would delete {} VMs on this host ({}), more than {} %; list the VMs to keep, or increase purge_limit."
 INVALID: list[tuple[str, dict[str, Any], str]] = [
     ("", {}, ALL_VMS.format("a, b, c, d")),

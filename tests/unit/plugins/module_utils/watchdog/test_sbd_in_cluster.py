@@ -25,7 +25,7 @@ def layout_of(names: str, **options: Any) -> Layout:
     settings = {**{name: option.get("default") for name, option in cluster_options().items()}, "sbd": True, **options}
     nodes = "".join(f"node {{\nname: {name}\n}}\n" for name in names)
     config = parse_config(f"nodelist {{\n{nodes}}}\nquorum {{\ntwo_node: {int(len(names) == 2)}\n}}")
-    members = {name: {"name": name} for name in names}
+    members = {name: {"name": name, "peers": {}} for name in names}
     timeouts = compute_timeouts("cautious", {}, len(names), sbd=True)
     return Layout(settings, members, {name: name for name in names}, members["a"], config, timeouts)
 
