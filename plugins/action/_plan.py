@@ -43,7 +43,12 @@ class ActionModule(ActionBase):
             result["hosts"].update(plan.parts)
             for name, value in plan.variables.items():
                 variables.setdefault(name, {}).update(value)
-            if _summary.ENABLED in task_vars:
+            # With tags, a step of the plan may not run.
+            if (
+                _summary.ENABLED in task_vars
+                and "all" in task_vars["ansible_run_tags"]
+                and not task_vars["ansible_skip_tags"]
+            ):
                 _summary.record(_summary.Change("", host, text) for host, text in plan.changes)
         return with_variables(self, result, variables)
 

@@ -34,6 +34,8 @@ def check(settings: Facts) -> Iterator[str]:
             "vm_fleet_purge requires vm_fleet_name, and kvm_purge requires kvm_fleet_name and kvm_vms, because a purge "
             "deletes the VMs of that fleet that are not listed. Set them, or do not purge."
         )
+    if settings["select"] is not None and not words_of(settings["select"]):
+        yield "vm_fleet_select (kvm_select for the playbooks) is empty. Name VMs, or remove it to manage all of them."
     if not settings["batch_size"].removesuffix("%").strip().isdecimal() and settings["batch_size"]:
         yield f"vm_fleet_batch_size '{settings['batch_size']}' is invalid. Set a number, or a percentage such as 25%."
 
@@ -117,7 +119,9 @@ def _selected(cluster: Cluster, vms: Sequence[Facts], settings: Facts) -> Sequen
         (hosts.get(str(vm["name"])) or vm.get("host") or "", {**common, **vm, "listed": vm}) for vm in vms
     ]
     others = [(name, vm) for name, host in cluster.others.items() if host for vm in (*host.vms, *host.settings["vms"])]
-    groups = Selector([*own, *others], cluster.play).select(settings["select"])
+    groups = Selector([*own, *others], cluster.play, hint=" Only listed VMs can be selected.").select(
+        settings["select"]
+    )
     chosen = {id(vm.get("listed")) for group in groups for _host, vm in group}
     return [vm for vm in vms if id(vm) in chosen]
 

@@ -29,13 +29,14 @@ Located = tuple[str, Facts]
 class Selector:
     """Finds the VMs of words. `bare` are the kinds of groups that a playbook accepts without their prefix.
 
-    Tags and hosts are always accepted without it, if the word means nothing else.
+    Tags and hosts are always accepted without it, if the word means nothing else. `hint` says why a word may
+    match nothing.
     """
 
     def __init__(
-        self, vms: Iterable[Located], hosts: Iterable[str] = (), bare: Collection[str] = ("tag", "on")
+        self, vms: Iterable[Located], hosts: Iterable[str] = (), bare: Collection[str] = ("tag", "on"), hint: str = ""
     ) -> None:
-        self.vms, self._bare = list(vms), bare
+        self.vms, self._bare, self._hint = list(vms), bare, hint
         self._groups: dict[str, dict[str, set[int]]] = {kind: {} for kind in _KINDS}
         self._groups["on"] = {host: set() for host in hosts}
         for index, (host, vm) in enumerate(self.vms):
@@ -54,7 +55,7 @@ class Selector:
         if unknown:
             problems.append(
                 f"{label}: nothing matches {', '.join(unknown)}; use the name of a VM, a pattern such as web*, "
-                "tag_NAME, fleet_NAME, project_NAME, on_HOST, or all."
+                f"tag_NAME, fleet_NAME, project_NAME, on_HOST, or all.{self._hint}"
             )
         refuse(problems)
         return [[self.vms[index] for index in sorted(set().union(*found.values()))] for found in meanings.values()]
@@ -115,7 +116,9 @@ def _ambiguity(label: str, word: str, found: dict[str, set[int]]) -> str:
 def play_selector(cluster: Cluster, bare: Collection[str] = ("tag", "on")) -> Selector:
     """Return the selector for all clusters of the play, because a word only has to match in one of them."""
     play = cluster.play
-    return Selector(((name, vm) for name, host in play.items() if host for vm in host.vms), play, bare)
+    silent = ", ".join([*cluster.silent, *(name for name, host in cluster.others.items() if not host)])
+    hint = f" VMs on {silent} were not read." if silent else ""
+    return Selector(((name, vm) for name, host in play.items() if host for vm in host.vms), play, bare, hint)
 
 
 def selection_of(value: Any, earlier: Any, alias: str) -> tuple[Any, str]:

@@ -35,7 +35,6 @@ argument_specs:
           - Only manage these of the listed VMs, such as V(web01), V(web*), V(tag_web), or V(on_h1). No VM is purged then.
           - Inventory variable C(kvm_select).
         type: raw
-        default: []
       vm_fleet_vm_pools:
         description:
           - Pools of identical VMs, each with C(name), C(size), and the options of M(kvmops.datacenter.kvm_vm) for its VMs.

@@ -109,6 +109,11 @@ def test_selection_of_listed_vms(select, expected):
     assert " ".join(filter(None, placement(plan).values())) == expected
 
 
+@pytest.mark.parametrize("select", ["", [], " , "])
+def test_empty_selection_does_not_mean_all(select):
+    assert ["is empty" in problem for problem in check(settings_of("vm_fleet", select=select))] == [True]
+
+
 def test_plan_has_no_options_of_vms():
     secret = {"cloud_init": {"user_data": {"password": "hunter2"}}}
     specs, pools = [{"name": "a", "host": "h1", **secret}], [{"name": "desk", "size": 1, **secret}]

@@ -66,6 +66,11 @@ def test_refused_words(value, message):
         SELECTOR.select(value)
 
 
+def test_error_names_the_hosts_that_were_not_read():
+    with pytest.raises(ValidationError, match=r"nothing matches 'own'.* VMs on h2, h3 were not read"):
+        plan_power(cluster("kvm", {"h1": VMS["h1"]}, select="own", power_state="running"))
+
+
 def test_alias():
     assert selection_of(None, "a", "kvm_old") == selection_of(["a"], "a", "kvm_old") == ("a", "kvm_old")
     with pytest.raises(ValidationError, match="kvm_select and kvm_old differ"):
