@@ -8,10 +8,11 @@
         names: [mol-local, mol-shared]
       register: found
 
-    - name: Find probe volumes that were not deleted
+    - name: Find files that the role has left, except the directory for the records of VMs
       ansible.builtin.find:
         paths: [/srv/shared/mol-storage, /var/lib/mol-storage]
-        patterns: kvmops-check*
+        file_type: any
+        excludes: .kvmops-records
         hidden: true
       register: probes
 
@@ -21,5 +22,4 @@
           - found.pools | map(attribute='state') == ['active', 'active']
           - found.pools | map(attribute='target') == ['/var/lib/mol-storage', '/srv/shared/mol-storage']
           - probes.matched == 0
-          - probes.examined == 0
         quiet: true

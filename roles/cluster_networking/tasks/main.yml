@@ -3,8 +3,8 @@
   kvmops.datacenter._read:
     reader: networks.read
   register: __cluster_networking_read
-  tags: &all [interfaces, libvirt_networks, security_groups, verification, diagram]
+  tags: [interfaces, libvirt_networks, security_groups, verification, diagram]
 
+# An import would pass its tags on to all steps.
 - name: Plan and apply
   ansible.builtin.import_tasks: plan.yml
-  tags: *all

@@ -4,6 +4,7 @@
     planner: networks.plan_networks
   run_once: true
   register: __cluster_networking_plan
+  tags: &all [interfaces, libvirt_networks, security_groups, verification, diagram]
 
 # If a condition of the role excludes the first host of the play, the other hosts plan again without it.
 - name: Apply the plan
@@ -14,3 +15,4 @@
     label: "{{ __cluster_networking_plan_step.name }}"
   vars:
     __kvm_step: "{{ __cluster_networking_plan_step }}"
+  tags: *all

@@ -4,9 +4,10 @@
   block:
     - name: Get the certificates
       ansible.builtin.import_tasks: sign.yml
-
+  always:
+    # If this fails on one host, no host continues. It would stop trusting the old authority.
     - name: Rotate the certificate authority
       ansible.builtin.import_tasks: rotate.yml
-  always:
+
     - name: Configure the hosts
       ansible.builtin.import_tasks: configure.yml

@@ -4,6 +4,7 @@
     planner: onboarding.plan_onboarding
   run_once: true
   register: __host_onboarding_plan
+  tags: &all [preflight, packages, configuration]
 
 # If a condition of the role excludes the first host of the play, the other hosts plan again without it.
 - name: Apply the plan
@@ -14,3 +15,4 @@
     label: "{{ __host_onboarding_plan_step.name }}"
   vars:
     __kvm_step: "{{ __host_onboarding_plan_step }}"
+  tags: *all

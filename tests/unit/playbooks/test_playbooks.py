@@ -36,6 +36,13 @@ def test_every_task_passes_the_uri(file: Path) -> None:
     assert text.count(f" uri: {uri}\n") == len(calls)
 
 
+@pytest.mark.parametrize("file", sorted(ROOT.glob("roles/*/tasks/main.yml")), ids=lambda file: file.parts[-3])
+def test_steps_do_not_inherit_the_tags_of_the_plan(file: Path) -> None:
+    """With the tags of an import, `--tags preflight` would run all steps."""
+    imports = [task for task in yaml.safe_load(file.read_text()) if "ansible.builtin.import_tasks" in task]
+    assert [task.get("tags") for task in imports] == [None]
+
+
 def test_no_decision_is_computed_in_jinja() -> None:
     files = [*ROOT.glob("playbooks/**/*.yml"), *ROOT.glob("roles/*/*/*.yml")]
     assert [
