@@ -12,7 +12,7 @@ author:
   - KVM Ops (@kvmops)
 description:
   - Assigns each VM to the host with the lowest load that can take it. The load is the share of the memory that is in
-    use, plus the number of vCPUs for each CPU.
+    use, plus the number of vCPUs for each CPU. Of hosts whose loads differ by less than 0.01, the first one is chosen.
   - The filter does not connect to the hosts and does not change anything.
 positional: hosts
 options:

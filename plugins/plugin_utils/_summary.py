@@ -18,6 +18,7 @@ from ansible import constants
 # The playbooks of the collection set this variable.
 ENABLED = "__kvm_summary"
 _MAX_LINES, _MAX_CHANGES, _MAX_HOST_CHANGES = 100, 8, 3
+_FAILED = "failed, see above"
 _KINDS = {
     "kvm_network": "network",
     "kvm_pool": "pool",
@@ -48,11 +49,14 @@ def changes_in(module: str, arguments: Mapping[str, Any], result: Mapping[str, A
         else:
             subject, place = name, ""
         if name in errors:
-            yield Change(subject, place, "failed, see above")
+            yield Change(subject, place, _FAILED)
+        elif module == "_recover" and entry["summary"].startswith(("define", "complete")):
+            yield Change(subject, place, f"{entry['summary']}, on {host}")
         elif module == "kvm_migrate" and arguments.get("destination"):
             yield Change(subject, place, _migration(vms.get(name, {}), host, arguments["destination"]))
         else:
             yield Change(subject, place, entry["summary"] + (" at the next boot" if entry["when"] != "now" else ""))
+    yield from (Change(name, "", _FAILED) for name in errors if module in _FOR_VMS)
     yield from _status_of_vms(result, host) if module == "kvm_fleet" else ()
 
 
@@ -112,14 +116,16 @@ def summary(changes: Iterable[Change], check_mode: bool, missing: Sequence[str] 
     ]
     lines = _shortened(lines, _MAX_LINES) or ["No changes."]
     head = ["Check mode. A real run would make these changes:"] if check_mode and hosts else []
-    tail = [f"Incomplete on {', '.join(missing)}: failed or unreachable, see above."] if missing else []
+    tail = (
+        [f"Incomplete: a task has failed on {', '.join(missing)}, or could not connect; see above."] if missing else []
+    )
     return [*head, *lines, *tail]
 
 
 def _line(texts: list[str], limit: int) -> str:
-    """Return the changes of an object. Those of a new one are implied, except for the address of a VM."""
+    """Return the changes of an object. Those of a new one are implied, except for the start and the address of a VM."""
     if texts[0].startswith("define "):
-        texts = [texts[0], *(text for text in texts if text.startswith(("on ", "failed")))]
+        texts = [texts[0], *(text for text in texts if text.startswith(("start", "on ", "failed")))]
     return "; ".join(_shortened(texts, limit))
 
 

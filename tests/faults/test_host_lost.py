@@ -99,16 +99,18 @@ def test_vms_survive_their_host(on_h3, lab):
     control(lab, "kill", "h3")
 
     assert "run the playbook recover" in run("provision", code=4).output
-    refused = run("provision", kvm_vms=pinned("h1", WEB), code=4)
-    assert "run the playbook recover" in refused.failures()[0]
-    assert "shareable" not in refused.output
+    skipped = run("provision", kvm_vms=pinned("h1", WEB), code=4)
+    assert f"VM '{WEB}' exists on h3, according to its record" in skipped.output
+    assert (skipped.failures(), is_unchanged(skipped), "shareable" in skipped.output) == ([], True, False)
     assert "set kvm_recover_host_is_off" in run("recover", kvm_recover_host="h3", code=2).failures()[0]
     checked = run("recover", *shlex.split(COMMAND), "--check")
     assert {record["host"] for record in records(lab, PATH).values()} == {"h3"}
     recovered = run("recover", *shlex.split(COMMAND))
     assert checked.changed == recovered.changed
-    assert f"not on shared storage: {SCRATCH}." in recovered.output
+    assert f"{SCRATCH}: lost with h3" in recovered.output
     web, db, off, foreign = vms = list(map(located, vms))
+    for result in (checked, recovered):
+        assert f"{DB}: define from the record of h3, on {db.host}; start" in result.output
     assert list(map(identity, vms)) == before
     for vm in (web, db):
         vm.ensure(state="running", wait_for="agent")

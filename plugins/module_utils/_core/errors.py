@@ -32,3 +32,7 @@ class ConflictError(KvmError):
 
 class WaitTimeoutError(KvmError):
     """An operation did not complete in time. The task can be run again."""
+
+
+class ElsewhereError(ValidationError):
+    """A VM is on another host, which has not answered."""

@@ -4,6 +4,7 @@
 """The records of the VMs without high availability, in one shared pool.
 
 POOL/.kvmops-records/UUID.json            the record of a VM
+POOL/.kvmops-records/UUID.moved           the host to which libvirt has begun to migrate it since the record
 POOL/.kvmops-records/host.NODE            the VMs of a host, so that it need not read the records of all hosts
 POOL/.kvmops-records/obsolete.NODE/UUID   another host has taken over this VM from NODE
 """
@@ -70,6 +71,28 @@ class Store:
 
     def save(self, uuid: str, content: dict[str, Any]) -> None:
         self.record(uuid).write(content, content["host"])
+        self.forget_move(uuid)
+
+    def moved_to(self, uuid: str) -> str:
+        """Return the host whose hook has seen a migration of a VM begin, or "". The migration may have failed."""
+        try:
+            node = Path(self.directory, f"{uuid}.moved").read_text(encoding="utf-8").strip()
+        except FileNotFoundError:
+            return ""
+        return node if self.index_file(node).exists() else ""
+
+    def forget_move(self, uuid: str) -> None:
+        Path(self.directory, f"{uuid}.moved").unlink(missing_ok=True)
+
+    def on_host(self, record: Mapping[str, Any], node: str) -> dict[str, Any]:
+        """Return a record as another host would have written it."""
+        return {**record, "host": node, "installation": self.index(node).get("installation")}
+
+    def located(self, host: Hypervisor, record: dict[str, Any]) -> dict[str, Any]:
+        """Return a record with the host to which another program has migrated its VM from this one, or unchanged."""
+        is_gone = self.has_written(record) and domain_with(host, record["uuid"]) is None
+        node = self.moved_to(record["uuid"]) if is_gone else ""
+        return self.on_host(record, node) if node and node != self.node else record
 
     def is_marked(self, uuid: str) -> bool:
         """Return whether another host has taken over a VM from this one, or has begun to."""
@@ -89,17 +112,18 @@ class Store:
     def forget(self, uuid: str) -> None:
         """Delete a record."""
         self.record(uuid).file.unlink(missing_ok=True)
+        self.forget_move(uuid)
 
     def has_written(self, record: Mapping[str, Any] | None) -> bool:
         """Return whether a record describes a VM of this installation of this host."""
         return record is not None and (record["host"], record.get("installation")) == (self.node, self.installation)
 
-    def is_own(self, host: Hypervisor, record: Mapping[str, Any]) -> bool:
+    def is_own(self, host: Hypervisor, record: dict[str, Any]) -> bool:
         """Return whether libvirt on this host knows the state of a VM better than its record.
 
         Another program may have deleted the VM, or have migrated it to this host.
         """
-        if self.has_written(record):
+        if self.has_written(self.located(host, record)):
             return True
         domain = domain_with(host, record["uuid"])
         if domain is None or self.is_marked(record["uuid"]):

@@ -15,7 +15,7 @@ import json
 import os
 import tempfile
 import zlib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -125,10 +125,13 @@ def describe(domain: Any) -> dict[str, Any]:
             for name in filters
             if name.startswith("kvmops-nic.")
         },
-        "files": {
-            str(file): base64.b64encode(zlib.compress(file.read_bytes())).decode() for file in files if file.is_file()
-        },
+        "files": packed(file for file in files if file.is_file()),
     }
+
+
+def packed(files: Iterable[Path]) -> dict[str, str]:
+    """Return the content of files as text, by path."""
+    return {str(file): base64.b64encode(zlib.compress(file.read_bytes())).decode() for file in files}
 
 
 def prepare_host(connection: Any, record: dict[str, Any]) -> None:

@@ -117,3 +117,9 @@ def require_unmasked(units: Iterable[Unit]) -> None:
     masked = " ".join(unit.name for unit in units if unit.is_masked)
     if masked:
         raise ValidationError(f"Required units are masked; run 'systemctl unmask {masked}' on the host.")
+
+
+def find_hooks(host: Hypervisor) -> list[list[str]]:
+    """Return the commands after which a running libvirt calls new hooks."""
+    units = read_units(host, "libvirtd.service", "virtqemud.service")
+    return [["systemctl", "reload", unit.name] for unit in units if unit.is_active]

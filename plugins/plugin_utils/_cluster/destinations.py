@@ -11,6 +11,8 @@ from typing import Any
 from ...module_utils._core.units import parse_size
 
 _ACTIVE = ("running", "paused")
+# Free memory changes all the time. Without a tolerance, check mode and the real run would disagree on equal hosts.
+_SAME_LOAD = 0.01
 
 
 class Target:
@@ -55,7 +57,8 @@ def choose_destinations(
         reasons = {target.name: target.problem(vm) for target in targets}
         possible = [target for target in targets if not reasons[target.name]]
         if possible:
-            chosen = min(possible, key=lambda target: target.load)
+            lowest = min(target.load for target in possible)
+            chosen = next(target for target in possible if target.load < lowest + _SAME_LOAD)
             chosen.add(vm)
             destinations[vm["name"]] = chosen.name
         else:

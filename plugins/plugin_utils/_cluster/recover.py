@@ -50,7 +50,11 @@ def plan_recover(cluster: Cluster) -> Plan:
     if problems:
         message = " ".join(f"VM '{name}' was not recovered: {text}" for name, text in sorted(problems.items()))
         steps.append(Step("fail", [others[0].name], message=message, messages={}))
-    return Plan(steps, parts, _notes(lost, records, destinations, existing, discard))
+    plan = Plan(steps, parts, _notes(records, lost, discard))
+    plan.vms += [(name, f"not recovered: {text}") for name, text in sorted(problems.items())]
+    gone = (name for name in records["local"] if name not in existing)
+    plan.vms += [(name, f"lost with {lost}, because it is not on shared storage") for name in gone]
+    return plan
 
 
 def plan_records(cluster: Cluster) -> tuple[list[Step], dict[str, list[dict[str, str]]]]:
@@ -92,6 +96,8 @@ def _records(cluster: Cluster, lost: str, others: Sequence[Host]) -> Facts:
     if records is None:
         cure = "it needs a shared pool in kvm_pools, and a run of the playbook storage before the failure"
         raise ValidationError(f"{lost}: no other host that answers has records of its VMs; {cure}.")
+    # Only its former host knows that another program has migrated a VM.
+    records = {**records, "vms": list({vm["uuid"]: vm for found in known for vm in found["vms"]}.values())}
     if records["vms"] and not (cluster.settings["recover_host_is_off"] or any(found["fenced"] for found in known)):
         refuse([f"{lost}: the host may still run its VMs; turn it off, and set kvm_recover_host_is_off to true."])
     return records
@@ -135,18 +141,12 @@ def _target(host: Host, vms: Sequence[Facts], fixed: Mapping[str, str]) -> dict[
     return {"host": capacity, "errors": errors, "vms": [vm for vm in host.vms if vm["state"] in ACTIVE]}
 
 
-def _notes(
-    lost: str, records: Facts, destinations: Mapping[str, str], existing: Mapping[str, Any], discard: Sequence[str]
-) -> list[str]:
+def _notes(records: Facts, lost: str, discard: Sequence[str]) -> list[str]:
     vms = records["vms"]
     groups = {
-        f"Lost with {lost}, because they are not on shared storage": [n for n in records["local"] if n not in existing],
         "Left to the cluster, which starts them (see kvm_ha_info)": [
             v["name"] for v in vms if v["ha"] and v["running"]
         ],
         f"Not discarded, because {lost} has no record of them": sorted({*discard} - {vm["name"] for vm in vms}),
     }
-    return [
-        *(f"{name}: {lost} -> {host}" for name, host in sorted(destinations.items())),
-        *(f"{title}: {', '.join(names)}." for title, names in groups.items() if names),
-    ]
+    return [f"{title}: {', '.join(names)}." for title, names in groups.items() if names]

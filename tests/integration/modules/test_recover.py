@@ -33,8 +33,6 @@ def vm(lab, run_module):
     with cleaned(lab, PREFIX, PATH, LOCAL):
         for host in lab.hosts:
             assert plan(set_up(run_module, host, check=True)) == plan(set_up(run_module, host))
-            # libvirt looks for hooks when it starts.
-            lab.exec(host, "systemctl", "reload", "libvirtd")
         yield Vm(lab, run_module, "h3", f"{PREFIX}a")
 
 
@@ -128,6 +126,44 @@ def test_record_protects_the_disks_until_it_is_discarded(vm, lab, run_module):
 
     assert "was recovered on another host" in start_error(vm)
     assert assert_success(run_module("h1", "kvm_volume", **delete))["changed"]
+
+
+@pytest.mark.parametrize(("destination", "has_run"), [("h1", False), ("h2", False), ("h2", True)])
+def test_vm_is_recovered_after_a_migration_with_virsh(vm, lab, run_module, destination, has_run):
+    """`has_run` is whether a task on the old host has noticed the migration."""
+    old = replace(vm, host="h1")
+    old.ensure(**GUEST)
+    lab.exec("h1", "virsh", "migrate", vm.name, "qemu+ssh://h3/system", "--live", "--persistent", "--undefinesource")
+    uuid = fail_host(vm)
+    if has_run:
+        assert_success(run_module("h1", "_recover"))
+
+    found = assert_success(run_module("h1", "_host_state", records_of="h3"))["state"]["records_of"]["vms"]
+    assert [(entry["name"], entry["host"]) for entry in found] == [(vm.name, "h3")]
+    assert "kvm_recover_host=h3" in old.expect_error(**GUEST)
+    assert plan(recover(vm, uuid, destination)) == ["define from the record of h3", "start"]
+
+    assert_success(run_module("h1", "_recover"))
+    assert records(lab, PATH)[vm.name]["host"] == destination
+    assert "was recovered on another host" in start_error(vm)
+    replace(vm, host=destination).ensure(state="absent", remove_disks=True, force=True, timeout=1)
+    assert records(lab, PATH) == {}
+
+
+def test_deleted_vm_has_no_record_after_a_failed_migration(vm, lab):
+    vm.ensure(**GUEST)
+    error = f"virsh migrate {vm.name} qemu+ssh://h1/system tcp://h1:1 --listen-address 127.0.0.1 --live 2>&1"
+    assert "error" in lab.exec("h3", "sh", "-c", error, check=False)
+    assert lab.exec("h1", "cat", f"{PATH}/{RECORDS}/{vm.domain.UUIDString()}.moved").strip() == "h1"
+    vm.ensure(state="absent", remove_disks=True, force=True, timeout=1)
+    assert records(lab, PATH) == {}
+
+
+def test_local_seed_is_recovered_from_the_record(vm):
+    options = {**GUEST, "pool": f"{PREFIX}local", "disks": [{**ROOT, "pool": POOL}], "cloud_init": {"hostname": "a"}}
+    vm.ensure(**options)
+    assert assert_success(recover(vm, fail_host(vm)))["vms"] == [{"name": vm.name, "state": "running"}]
+    assert not replace(vm, host="h1").ensure(**options)["changed"]
 
 
 def test_outdated_record_is_refused(vm):

@@ -62,6 +62,7 @@ ALLOWED: dict[str, set[str]] = {
     "records of VMs on shared storage; modules restore state files from them inside `with unused(...)`": {
         "module_utils/_ha/recovery/setup.py:_leave unlink",
         "module_utils/_libvirt/record_store.py:forget unlink",
+        "module_utils/_libvirt/record_store.py:forget_move unlink",
         "module_utils/_libvirt/record_store.py:locked open",
         "module_utils/_libvirt/record_store.py:unmark unlink",
         "module_utils/_libvirt/vm_record.py:mark open",

@@ -21,6 +21,8 @@ from ..._storage.usage.gate import attaching, undefine_domain, unused
 from ..._vm.lifecycle.migrated import forget_migrated
 from ..vms.records import content_of
 
+WRITER = "written_by"
+
 
 @contextmanager
 def _storage_errors() -> Iterator[None]:
@@ -28,6 +30,14 @@ def _storage_errors() -> Iterator[None]:
         yield
     except OSError as error:
         raise KvmError(f"its record is not accessible ({error}); check the shared storage, and run again.") from error
+
+
+def read_for(record: Record, store: Store | None, former: str) -> dict[str, Any]:
+    """Return a record. If another program has migrated its VM to `former`, it names that host, and its `WRITER`."""
+    content = record.read()
+    if store and content["host"] != former and store.moved_to(record.uuid) == former:
+        return {**store.on_host(content, former), WRITER: content["host"]}
+    return content
 
 
 def _undefine(host: Hypervisor, domain: Any) -> None:
@@ -66,9 +76,11 @@ class TakeOver(Change):
 
     def apply(self, host: Hypervisor) -> None:
         record, former = self.record, self.planned["host"]
-        with _storage_errors(), self.store.locked(record.uuid) if self.store else record.locked():
+        # The writer of a record may be updating it, with the lock for all records.
+        key = "" if WRITER in self.planned else record.uuid
+        with _storage_errors(), self.store.locked(key) if self.store else record.locked():
             os.listdir(record.file.parent)  # drops an older record from the cache of the file system
-            if record.read() != self.planned:
+            if {**read_for(record, self.store, former), WRITER: None} != {**self.planned, WRITER: None}:
                 raise ConflictError("its record was changed by another run; run the play again.")
             # From here on, the former host does not start the VM.
             record.mark(former)
@@ -83,7 +95,7 @@ class TakeOver(Change):
                 if self.starts:
                     domain.create()
             finally:
-                record.write(content_of(domain, record.node, self.store.installation), record.node)
+                self.store.save(record.uuid, content_of(domain, record.node, self.store.installation))
 
     def _define(self, host: Hypervisor) -> Any:
         name, obsolete = self.planned["name"], domain_with(host, self.record.uuid)

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Mapping
-from functools import partial
 from typing import Any
 
 from ..._core.errors import KvmError
@@ -19,12 +18,12 @@ from ..._libvirt.vm_record import Record
 from ..._storage.usage.changes import DeleteVolumes
 from ..._storage.usage.identity import path_of
 from ..._storage.usage.in_use import image_use
-from ..._vm.lifecycle.missing_files import eject_missing_media, file_exists, missing_files
+from ..._vm.lifecycle.missing_files import Exists, eject_missing_media, file_exists, missing_files
 from ..._xml.domain.metadata import read_metadata
 from ..._xml.xml import parse_xml, to_xml
 from ..vms.definition import ClusterVm
 from ..vms.state import Status
-from .changes import TakeOver
+from .changes import WRITER, TakeOver
 
 _HOST_DEVICES = "devices/hostdev | devices/interface[@type='hostdev'] | devices/filesystem"
 
@@ -54,7 +53,7 @@ def cluster_problem(vm: ClusterVm, status: Status, former: str, node: str) -> st
     return next(filter(reasons.get, reasons), "")
 
 
-def _problems(host: Hypervisor, record: Mapping[str, Any], xml: Any) -> Iterator[str]:
+def _problems(host: Hypervisor, record: Mapping[str, Any], xml: Any, exists: Exists) -> Iterator[str]:
     name, use = record["name"], image_use(host)
     other = host.domain(name)
     if other is not None and other.UUIDString() != xml.findtext("uuid"):
@@ -67,11 +66,12 @@ def _problems(host: Hypervisor, record: Mapping[str, Any], xml: Any) -> Iterator
             yield f"network '{network}' does not exist on this host; run the playbook network"
     disks = exclusive_disks(host, xml)
     backing = (path for disk in disks for path in use.backing_chain(disk) if not file_exists(host, path))
-    for path in [*missing_files(host, xml, partial(file_exists, host)), *backing]:
+    for path in [*missing_files(host, xml, exists), *backing]:
         yield f"{path} does not exist; restore the file, or give the VM up with kvm_recover_discard"
+    labels = [label_of({**record, "host": node}) for node in (record["host"], record.get(WRITER))]
     for path in disks:
         # Such a volume may be a snapshot that is newer than the record. The guest would lose its content.
-        users = sorted(use.known_users(path, name) - {name, label_of(dict(record))})
+        users = sorted(use.known_users(path, name) - {name, *labels})
         if users:
             yield (
                 f"its disk {path} is used by {', '.join(users)}, so its record may be outdated; see 'A VM is not "
@@ -82,9 +82,14 @@ def _problems(host: Hypervisor, record: Mapping[str, Any], xml: Any) -> Iterator
 def _for_this_host(host: Hypervisor, record: Mapping[str, Any], plan: Plan) -> dict[str, Any]:
     """Return the definition in a record, without what this host lacks. Raise KvmError if it cannot be used."""
     xml, use = parse_xml(record["xml"]), image_use(host)
-    ejected = eject_missing_media(host, xml, partial(file_exists, host))
+    media = {path: content for path, content in record.get("media", {}).items() if not os.path.lexists(path)}
+
+    def exists(path: str) -> bool:
+        return path in media or file_exists(host, path)
+
+    ejected = eject_missing_media(host, xml, exists)
     plan.warnings += [f"{path} does not exist on this host; its drive is empty." for path in ejected]
-    problems = list(dict.fromkeys(_problems(host, record, xml)))
+    problems = list(dict.fromkeys(_problems(host, record, xml, exists)))
     if problems:
         raise KvmError(f"VM '{record['name']}' cannot be recovered: {'. Also, '.join(problems)}.")
     # Files on shared storage are newer than their copy in the record.
@@ -93,7 +98,7 @@ def _for_this_host(host: Hypervisor, record: Mapping[str, Any], plan: Plan) -> d
         for path, content in record["files"].items()
         if not (use.identities.shared(path) and os.path.lexists(path))
     }
-    return {**record, "xml": to_xml(xml), "files": files}
+    return {**record, "xml": to_xml(xml), "files": {**files, **media}}
 
 
 def _delete_overlays(host: Hypervisor, xml: Any) -> Iterator[Change]:

@@ -23,7 +23,7 @@ from ..._xml.xml import parse_xml
 from ..vms.member import read_member
 from ..vms.records import keep_records, with_store
 from ..vms.state import current_status
-from .changes import Discard, RemoveObsolete
+from .changes import Discard, RemoveObsolete, read_for
 from .plan import cluster_problem, exclusive_disks, overlays_of, plan_in_cluster, plan_in_store
 from .state import cluster_vms, obsolete_domains
 
@@ -66,7 +66,7 @@ class _Planner:
         else:
             raise ValidationError(f"VM '{spec.name}': this host has no records of VMs; run the playbook storage.")
         try:
-            content = record.read()
+            content = read_for(record, None if spec.uuid in self._managed else store, former)
         except FileNotFoundError:
             return None
         except (OSError, ValueError) as error:

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Choose the pool for the records of VMs, and install the hook that refuses to start obsolete definitions."""
+"""Choose the pool for the records of VMs, and install the hook of libvirt that uses them."""
 
 from __future__ import annotations
 
@@ -21,15 +21,20 @@ from ..._libvirt.record_store import LOCAL_INDEX, RECORDS, SETTINGS, Store, read
 from ..._storage.pool.spec import PoolSpec
 from ..._storage.usage.image_names import read_mounts, shared_name
 from ..._storage.usage.trash import directory_of
+from ..._system.commands import find_hooks
 from ..._system.files import changed_file
 from ..vms.records import keep_records, with_store
 
 HOOK = "/etc/libvirt/hooks/qemu.d/kvmops-records"
-# libvirt finds a new hook when it starts, which is early enough: it has then been off.
 _HOOK = r"""#!/bin/sh
 # Managed by kvmops.datacenter. Refuses to start a VM that the playbook recover has moved to another host.
-[ "$2" = prepare ] || exit 0
+[ "$2" = prepare ] || [ "$2" = migrate ] || exit 0
 uuid=$(sed -n 's:^  <uuid>\(.*\)</uuid>$:\1:p')
+if [ "$2" = migrate ]; then
+    # If another program migrates the VM, its record still names the old host.
+    timeout -s KILL 10 sh -c '[ -e "$1.json" ] && echo "$2" >"$1.moved"' sh {directory}/"$uuid" {node}
+    exit 0
+fi
 timeout -s KILL 10 sh -c '[ -e "$1/obsolete.$2/$3" ] && exit 3; [ -e "$1/host.$2" ]' sh {directory} {node} "$uuid"
 case $? in
 0) exit 0 ;;
@@ -81,6 +86,8 @@ class UseStore(Change):
                 change.apply(host)
         except OSError as error:
             raise KvmError(f"{error.filename} cannot be written ({error.strerror}); run the task as root.") from error
+        for command in find_hooks(host):
+            host.run(command)
         keep_records(host)
 
 

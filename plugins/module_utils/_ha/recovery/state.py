@@ -125,7 +125,8 @@ def records_of(host: Hypervisor, name: str) -> dict[str, Any]:
     unread: list[str] = []
     result: dict[str, Any] = {"vms": [], "local": [], "fenced": False, "has_records": False}
     if store:
-        records = [record for record in read_records(store.directory, unread) if record["uuid"] not in managed]
+        found = (record for record in read_records(store.directory, unread) if record["uuid"] not in managed)
+        records = (store.located(host, record) for record in found)
         result["vms"] += [
             _plain(record) for record in records if record["host"] == name and not store.has_written(record)
         ]

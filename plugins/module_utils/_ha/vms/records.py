@@ -11,22 +11,23 @@ from __future__ import annotations
 import json
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from copy import deepcopy
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any, Callable, TypeVar
 
-from ..._core.errors import KvmError, ValidationError, WaitTimeoutError
+from ..._core.errors import ElsewhereError, KvmError, ValidationError, WaitTimeoutError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, libvirt_errors, lookup_or_none
 from ..._core.plan import Outcome, Plan, Resource, Spec
 from ..._core.timeout import call_with_timeout
+from ..._core.units import MIB
 from ..._libvirt.cluster_records import read_records
 from ..._libvirt.record_store import LOCAL_INDEX, Store, read_store
-from ..._libvirt.vm_record import FORMAT, describe
+from ..._libvirt.vm_record import FORMAT, describe, packed
 from ..._storage.usage.identity import path_of
 from ..._storage.usage.image_names import read_mounts, shared_name
 from ..._storage.usage.named_images import named_images
+from ..._xml.domain.ignition import ignition_path
 from ..._xml.domain.metadata import read_metadata
 from ..._xml.xml import parse_xml
 from .member import read_member
@@ -34,6 +35,7 @@ from .member import read_member
 Result = TypeVar("Result")
 # Lost storage must not block tasks for VMs that do not need it.
 _SECONDS = 60
+_MAX_MEDIUM = 2 * MIB
 
 
 def with_store(host: Hypervisor, work: Callable[[Store], Result]) -> Result | None:
@@ -76,6 +78,13 @@ def is_on_shared_storage(host: Hypervisor, xml: Any, mounts: Any) -> bool:
     return bool(disks) and all(shared_name(path, mounts) for path in disks)
 
 
+def local_media(host: Hypervisor, xml: Any, mounts: Any) -> dict[str, str]:
+    """Return the small files that a domain only reads, and that other hosts lack, such as its cloud-init seed."""
+    disks = (path_of(host, disk.image) for disk in named_images(xml).disks if not (disk.written or disk.above))
+    files = (Path(path) for path in (*disks, ignition_path(xml)) if path and not shared_name(path, mounts))
+    return packed(file for file in files if file.is_file() and file.stat().st_size <= _MAX_MEDIUM)
+
+
 def content_of(domain: Any, node: str, installation: str) -> dict[str, Any]:
     """Return the record of a domain."""
     power = {"running": bool(domain.isActive()), "autostart": bool(domain.autostart())}
@@ -105,11 +114,15 @@ class _Upkeep:
             self.writes.append(partial(store.write_index, store.node, index))
 
     def _is_awaited(self, uuid: str) -> bool:
-        """Return whether a missing VM is from before a reinstallation. Delete its record if it was undefined here."""
+        """Return whether a missing VM is from before a reinstallation.
+
+        Otherwise, its record follows it to another host, or is deleted.
+        """
         store = self._store
         record = store.read(uuid, fresh=store.has_written(store.read(uuid)))
-        if store.has_written(record):
-            self.writes.append(partial(store.forget, uuid))
+        if record and store.has_written(record):
+            moved = store.located(self._host, record)
+            self.writes.append(partial(store.forget, uuid) if moved is record else partial(_give, store, uuid, moved))
             return False
         return record is not None and record["host"] == store.node
 
@@ -130,10 +143,18 @@ class _Upkeep:
         self._local.discard(name)
         if content and uuid not in self._managed and is_on_shared_storage(self._host, xml, self._mounts):
             self._vms[uuid] = name
+            content["media"] = local_media(self._host, xml, self._mounts)
             self.writes += [partial(store.save, uuid, content)] if old != {**content, "uuid": uuid} else []
         else:
             self._local |= set() if uuid in self._managed else {name}
             self.writes += [partial(store.forget, uuid)] if old else []
+
+
+def _give(store: Store, uuid: str, content: Mapping[str, Any]) -> None:
+    """Write a record for the other host that it names."""
+    index = store.index(content["host"])
+    store.write_index(content["host"], {**index, "vms": {**index["vms"], uuid: content["name"]}})
+    store.save(uuid, {key: value for key, value in content.items() if key != "uuid"})
 
 
 def keep_records(host: Hypervisor, names: Collection[str] | None = None) -> None:
@@ -159,19 +180,16 @@ def _hand_over(store: Store, there: Hypervisor, records: Sequence[Mapping[str, A
     with store.locked():
         found = {node: index for node in nodes if (index := store.index(node)).get("hostname") == hostname}
         for node, index in found.items() if len(found) == 1 else ():
-            before = deepcopy(index)
             for old in records:
                 domain = there.domain(old["name"])
                 if domain is None or domain.UUIDString() != old["uuid"]:
                     continue
                 content = {**content_of(domain, node, index["installation"]), "files": old["files"]}
                 if is_on_shared_storage(there, parse_xml(content["xml"]), mounts):
-                    store.save(old["uuid"], content)
-                    index["vms"][old["uuid"]] = old["name"]
+                    _give(store, old["uuid"], {**content, "media": old.get("media", {})})
                 else:
-                    index["local"] = sorted({*index["local"], old["name"]})
-            if index != before:
-                store.write_index(node, index)
+                    store.forget(old["uuid"])
+                    store.write_index(node, {**store.index(node), "local": [*store.index(node)["local"], old["name"]]})
 
 
 @contextmanager
@@ -206,6 +224,10 @@ def with_records(host: Hypervisor, resource: Resource[Spec]) -> Resource[Spec]:
 
     @contextmanager
     def around(outcomes: Sequence[Outcome]) -> Iterator[None]:
+        # After a failed migration, a deleted VM would otherwise count as moved.
+        uuids = [domain.UUIDString() for outcome in outcomes if (domain := host.domain(outcome.name)) is not None]
+        if uuids:
+            with_store(host, lambda store: list(map(store.forget_move, uuids)))
         with resource.around(outcomes):
             yield
         if outcomes:
@@ -215,16 +237,16 @@ def with_records(host: Hypervisor, resource: Resource[Spec]) -> Resource[Spec]:
 
 
 def check_not_recorded(host: Hypervisor, name: str) -> None:
-    """Raise ValidationError if a VM that this host lacks has a record, so that no second one is created."""
+    """Raise ElsewhereError if a VM that this host lacks has a record, so that no second one is created."""
 
     def hosts(store: Store) -> dict[str, str]:
-        records = (record for record in read_records(store.directory, []) if not store.has_written(record))
-        return {record["name"]: record["host"] for record in records}
+        records = (store.located(host, record) for record in read_records(store.directory, []))
+        return {record["name"]: record["host"] for record in records if not store.has_written(record)}
 
     node = (host.cached("hosts of recorded VMs", lambda: with_store(host, hosts)) or {}).get(name)
     # A host that has reported its images was asked for its VMs, too.
     if node and host.other_hosts.images.get(node) is None:
-        raise ValidationError(
+        raise ElsewhereError(
             f"VM '{name}' exists on {node}, according to its record; manage it there. If that host is lost, run "
             f"the playbook recover with kvm_recover_host={node}, or if it was reinstalled, the playbook site."
         )

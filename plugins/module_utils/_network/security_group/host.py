@@ -12,7 +12,7 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
 from ..._libvirt.filters import COMBINATION, SYSCTLS, filters_bridges, plan_filter
-from ..._system.commands import RunCommands, activated, read_units
+from ..._system.commands import RunCommands, activated, find_hooks
 from ..._system.files import changed_file, managed_file
 from ..._system.machine import require_system
 from .definition import base_filter
@@ -62,13 +62,6 @@ def plan_host(host: Hypervisor) -> list[Change]:
         *managed_file(_SETTINGS, [f"{name} = 1" for name in SYSCTLS]),
         *changed_file(_HOOK, _SCRIPT, mode=0o755),
     ]
-    # libvirt detects new hooks when it is reloaded.
-    daemons = [unit.name for unit in read_units(host, "libvirtd.service", "virtqemud.service") if unit.is_active]
-    commands = [
-        *load,
-        ["sysctl", "--load", _SETTINGS],
-        [_HOOK, "", "prepare"],
-        *(["systemctl", "reload", name] for name in daemons),
-    ]
+    commands = [*load, ["sysctl", "--load", _SETTINGS], [_HOOK, "", "prepare"], *find_hooks(host)]
     activation = RunCommands("enable the packet filter for bridges", commands)
     return [*activated("security-groups", files, activation, not filters_bridges()), *plan_filter(host, base_filter())]

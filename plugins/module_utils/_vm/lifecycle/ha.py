@@ -9,7 +9,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from ..._core.errors import ValidationError
+from ..._core.errors import ElsewhereError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Plan, Resource
 from ..._ha.vms.member import not_a_member, read_member
@@ -23,16 +23,15 @@ _STATES = {"running": "running", "paused": "running", "restarted": "running", "s
 def with_ha(host: Hypervisor, resource: Resource[VmSpec], skip_moved: bool) -> Resource[VmSpec]:
     """Return the resource for VMs, with the steps for the cluster.
 
-    With `skip_moved`, a VM that the cluster has moved to another host does not stop the changes of other VMs.
+    With `skip_moved`, a VM that is on another host does not stop the changes of other VMs.
     """
 
     def elsewhere(spec: VmSpec) -> Plan | None:
-        facts = {"name": spec.name, "state": "moved", "status": {}}
         warning = (
             "skipped, because the cluster has it on another host; run the play again if it has changes, or the "
             "playbook recover if that host is lost."
         )
-        return Plan(spec.name, warnings=[warning], facts=facts) if skip_moved else None
+        return _skipped(spec, warning) if skip_moved else None
 
     def plan_without_cluster(_host: Hypervisor, spec: VmSpec) -> Plan:
         plan = resource.plan(host, spec)
@@ -52,7 +51,26 @@ def with_ha(host: Hypervisor, resource: Resource[VmSpec], skip_moved: bool) -> R
         return resource.plan(host, spec)
 
     plan = plan_in_cluster if read_member(host) else plan_without_cluster
-    return with_cluster(host, replace(resource, plan=plan), partial(_operation, host), elsewhere)
+    whole = with_cluster(host, replace(resource, plan=plan), partial(_operation, host), elsewhere)
+    return _skipping(whole) if skip_moved else whole
+
+
+def _skipped(spec: VmSpec, warning: str) -> Plan:
+    return Plan(spec.name, warnings=[warning], facts={"name": spec.name, "state": "moved", "status": {}})
+
+
+def _skipping(resource: Resource[VmSpec]) -> Resource[VmSpec]:
+    """Return a resource that neither creates nor waits for VMs whose records name a silent host."""
+    skipped: set[str] = set()
+
+    def plan(host: Hypervisor, spec: VmSpec) -> Plan:
+        try:
+            return resource.plan(host, spec)
+        except ElsewhereError as error:
+            skipped.add(spec.name)
+            return _skipped(spec, f"skipped. {error}")
+
+    return replace(resource, plan=plan, needs_wait=lambda spec: spec.name not in skipped and resource.needs_wait(spec))
 
 
 def is_in_cluster(host: Hypervisor, name: str) -> bool:

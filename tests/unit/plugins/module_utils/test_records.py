@@ -115,6 +115,18 @@ def test_only_a_reinstalled_host_misses_a_vm(host, store, installation, is_missi
     assert owner(host, store) == ("h1" if is_missing else None)
 
 
+@pytest.mark.parametrize(("is_gone", "expected"), [(True, "h2"), (False, "h1")])
+def test_record_follows_a_migration_of_another_program(host, store, tmp_path, is_gone, expected):
+    domain = define(host)
+    owner(host, store)
+    store.write_index("h2", {"vms": {}, "local": [], "installation": "second"})
+    (tmp_path / f"{UUID}.moved").write_text("h2\n")
+    if is_gone:
+        domain.undefine()
+    assert len(state.records_of(host, "h2")["vms"]) == len(cluster_records.recorded_vms(host)[0]) == is_gone
+    assert (owner(host, store), list(store.index(expected)["vms"])) == (expected, [UUID])
+
+
 @pytest.mark.parametrize(
     ("node", "power", "expected"), [("h1", "stopped", 1), ("h1", "running", 0), ("h2", "stopped", 0)]
 )

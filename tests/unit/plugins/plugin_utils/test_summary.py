@@ -33,11 +33,19 @@ def test_lines_of_objects():
     ]
     assert summary(changes, False, ["h3"]) == [
         "web01: set memory 2GiB -> 4GiB",
-        "new: define VM; on h1 at 192.0.2.9",
+        "new: define VM; start; on h1 at 192.0.2.9",
         "bad: failed, see above",
         "db01: h1 -> h2, 41 s, downtime 85 ms",
         "pool fast on h1, h2: start",
-        "Incomplete on h3: failed or unreachable, see above.",
+        "Incomplete: a task has failed on h3, or could not connect; see above.",
+    ]
+
+
+def test_recovered_vms_name_their_new_host():
+    result = {"plan": plan(("a", "define from the record of h3"), ("a", "start")), "errors": {"b": "no"}}
+    assert summary(changes_in("_recover", {}, result, "h1"), False) == [
+        "a: define from the record of h3, on h1; start",
+        "b: failed, see above",
     ]
 
 

@@ -28,6 +28,10 @@ def vm(name, **more):
     }
 
 
+ALMOST_EQUAL = {"memory": 8 * GIB, "memory_available": 4.05 * GIB, "cpus": 8}
+MOVED = {"vms": [vm("a")], "local": [], "fenced": False, "has_records": True}
+
+
 def has(name, uuid):
     return {"vms": [{"name": name, "uuid": uuid, "state": "stopped", "vcpus": 1}]}
 
@@ -55,6 +59,8 @@ def placement(plan):
         pytest.param(cluster(vm("a"), vms=[{"name": "a", "host": "h2"}]), "a:h2", id="host in the inventory"),
         pytest.param(cluster(vm("a"), vms=[{"name": "a", "host": "h3"}]), "a:h1", id="pinned to the lost host"),
         pytest.param(cluster(vm("a"), vm("b"), vms=[{"name": "a", "host": "h1"}]), "a:h1 b:h2", id="pinned VMs count"),
+        pytest.param(cluster(vm("a"), h2={"capacity": ALMOST_EQUAL}), "a:h1", id="small differences do not count"),
+        pytest.param(cluster(h2={"records_of": MOVED}), "a:h1", id="only its old host knows of a migration"),
         pytest.param(cluster(vm("a"), h1=MAINTENANCE), "a:h2", id="maintenance"),
         pytest.param(cluster(vm("a"), h2=has("a", "a")), "a:h2", id="interrupted run"),
         pytest.param(cluster(vm("a", running=False, memory=9000)), "a:h1", id="stopped VMs need no memory"),
@@ -101,7 +107,7 @@ def test_one_vm_does_not_stop_the_others(given, message):
 
 def test_vms_with_local_disks_are_lost_until_they_are_replaced():
     plan = plan_recover(cluster(records={"local": ["a", "b"]}, h1=has("b", "new")))
-    assert plan.notes == ["Lost with h3, because they are not on shared storage: a."]
+    assert plan.vms == [("a", "lost with h3, because it is not on shared storage")]
 
 
 @pytest.mark.parametrize(
