@@ -55,8 +55,11 @@ def define_vm(lab: Lab, host: str, name: str, *disks: str) -> None:
 
 
 def start_error(lab: Lab, host: str, vm: str) -> str:
-    """Start a VM, and return the error of libvirt, or "" if the VM runs. It is stopped again."""
-    script = f"virsh -q start {vm} 2>&1 >/dev/null && virsh -q destroy {vm}"
+    """Start a VM, and return the error of libvirt, or "" if the VM runs. It is stopped again.
+
+    FUSE remembers the file of a lock for one second, even if another host deletes it.
+    """
+    script = f"sleep 1.1; virsh -q start {vm} 2>&1 >/dev/null && virsh -q destroy {vm}; sleep 1.1"
     return lab.exec(host, "sh", "-c", script, check=False).strip()
 
 

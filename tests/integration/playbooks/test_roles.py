@@ -151,7 +151,9 @@ def test_report_with_default_ansible_settings(site_run: Run, tmp_path: Path) -> 
         command, cwd=tmp_path, env=os.environ, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True
     )
     lines = [line.strip(' ",') for line in process.stdout.splitlines()]
-    assert [line.split()[:3] for line in lines if line.startswith(f"{PREFIX}db")] == [[f"{PREFIX}db", "h3", "running"]]
+    assert [line.split()[:3] for line in lines if line.startswith(f"{PREFIX}db")] == [
+        [f"{PREFIX}db", "h3", "running"]
+    ], process.stdout
     assert "\\n" not in process.stdout
     recap = [line for line in process.stdout.splitlines() if "changed=" in line]
     assert len(recap) == len(HOSTS)

@@ -42,7 +42,8 @@ def vms(lab, run_module):
             assert_success(run_module(host, "kvm_pool", name=SHARED, target=PATH))
         lab.exec("h1", "qemu-img", "create", "-f", "qcow2", f"/srv/{LOCAL}/os", "4M")
         assert_success(run_module("h1", "kvm_template", path=f"/srv/{LOCAL}/os", **TEMPLATE))
-        assert play("provision", INVENTORY).code == 0
+        created = play("provision", INVENTORY)
+        assert created.code == 0, created.output
         yield [MarkedVm(lab, run_module, vm["host"], vm["name"], SHARED, PATH) for vm in VMS]
     lab.exec("h1", "rm", "-rf", PATH)
 
