@@ -122,7 +122,7 @@ drill:
     description: VM whose QEMU process is killed.
     type: str
   kvm_drill_host:
-    description: Host that fails, as `pcs status` names it.
+    description: Host that fails.
     type: str
   kvm_drill_interfaces:
     description: Interfaces of this host that fail. Each must have an IP address.

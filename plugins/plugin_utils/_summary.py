@@ -19,6 +19,8 @@ from ansible import constants
 ENABLED = "__kvm_summary"
 _MAX_LINES, _MAX_CHANGES, _MAX_HOST_CHANGES = 100, 8, 3
 _FAILED = "failed, see above"
+# Steps that only prepare the change after them.
+_BOOKKEEPING = ("record volumes", "record new volumes", "record changes")
 _KINDS = {
     "kvm_network": "network",
     "kvm_pool": "pool",
@@ -54,7 +56,7 @@ def changes_in(module: str, arguments: Mapping[str, Any], result: Mapping[str, A
             yield Change(subject, place, f"{entry['summary']}, on {host}")
         elif module == "kvm_migrate" and arguments.get("destination"):
             yield Change(subject, place, _migration(vms.get(name, {}), host, arguments["destination"]))
-        else:
+        elif not entry["summary"].startswith(_BOOKKEEPING):
             yield Change(subject, place, entry["summary"] + (" at the next boot" if entry["when"] != "now" else ""))
     yield from (Change(name, "", _FAILED) for name in errors if module in _FOR_VMS)
     yield from _status_of_vms(result, host) if module == "kvm_fleet" else ()

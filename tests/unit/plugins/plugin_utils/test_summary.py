@@ -49,6 +49,11 @@ def test_recovered_vms_name_their_new_host():
     ]
 
 
+def test_steps_of_the_journal_are_not_shown():
+    result = {"plan": plan(("a", "record volumes to delete: p/a"), ("a", "undefine VM"))}
+    assert summary(changes_in("kvm_fleet", {}, result, "h1"), False) == ["a: undefine VM"]
+
+
 def test_summary_is_short():
     assert summary([], True) == ["No changes."]
     lines = summary([Change(f"vm{number}", "", "start") for number in range(5000)], True)
