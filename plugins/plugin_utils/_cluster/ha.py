@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from typing import Any
 
-from .picture import Cluster, Host
+from ...module_utils._core.errors import ValidationError
+from .picture import Cluster, Facts, Host
 from .plan import Plan, Reader, Step
 
 ROLE = "ha_watchdog"
@@ -47,11 +49,22 @@ def plan_comparison(cluster: Cluster) -> Plan:
     )
 
 
+def _too_old(reports: Mapping[str, Facts]) -> Iterator[str]:
+    """Yield the new members that cannot read the configuration of the others. They would start endless elections."""
+    newest = max(reports, key=lambda name: reports[name]["schema"])
+    for name, report in reports.items():
+        joins = not report["config"] and name not in report["settings"]["remove"]
+        if joins and report["schema"] and report["schema"] < reports[newest]["schema"]:
+            yield f"{name} cannot join a cluster with {newest}, which has a newer Pacemaker; upgrade {name} first."
+
+
 def plan_configuration(cluster: Cluster) -> Plan:
     """Return the steps after the comparison, which is the result `checked`. The leader changes what all hosts share."""
     hosts = _hosts(cluster)
     names, checked = [host.name for host in hosts], {host.name: host.results["checked"]["host"] for host in hosts}
     reports = [{**host.results["inspected"]["host"], **checked[host.name]} for host in hosts]
+    if problems := list(_too_old(dict(zip(names, reports)))):
+        raise ValidationError(" ".join([*problems, "The cluster was not changed."]))
     leader = names[checked[names[0]]["leader"]]
     needs_key = checked[leader]["needs_key"]
     steps = [

@@ -22,7 +22,7 @@ from .fencing import fencing_problems, probe_devices, validate_device, validate_
 from .layout import Layout, compute_layout, refuse
 from .node import needs_key, plan_configuration, plan_leave, plan_start
 from .quorum_device import PORT, plan_step, result_of_step
-from .report import Report, has_agent, package_facts, read_key, read_nodes, read_report
+from .report import Report, has_agent, newest_schema, package_facts, read_key, read_nodes, read_report
 from .resources import EMPTY_CIB, fencing_warnings, plan_resources
 from .sbd import check_watchdog, plan_host_watchdog, require_headers, require_slots
 
@@ -119,6 +119,7 @@ def _check(host: Hypervisor, params: Params, layout: Layout, report: Report) -> 
         "needs_certificate": uses_device and not report["has_certificate"],
         "fence_tests": list(probe_devices(host, layout, report["name"], params["fence_devices"])),
         "lacks_sbd_agent": bool(layout.settings["sbd_disks"]) and not has_agent("fence_sbd"),
+        "schema": newest_schema(),
         "leader": params["hosts"].index(layout.leader),
         "needs_key": any(needs_key(layout, member) for member in layout.members.values()),
     }

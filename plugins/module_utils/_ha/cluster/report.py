@@ -97,6 +97,12 @@ def read_report(host: Hypervisor, params: Mapping[str, Any]) -> dict[str, Any]:
     return {**report, "problems": [] if leaves else list(_problems(report))}
 
 
+def newest_schema() -> list[int]:
+    """Return the newest version of the configuration that Pacemaker can read. It is empty without Pacemaker."""
+    versions = (file.stem.partition("-")[2] for file in Path("/usr/share/pacemaker").glob("pacemaker-[0-9]*.rng"))
+    return max((list(map(int, version.split("."))) for version in versions), default=[])
+
+
 def _saved_state() -> dict[str, Any]:
     """Return the properties of Pacemaker, and the VMs that are defined on each node. It need not run for this."""
     configuration = parse_xml(read_text(f"{CIB_DIRECTORY}/cib.xml") or "<cib><configuration/></cib>")[0]
