@@ -162,6 +162,16 @@ def test_guests_stay_connected_during_a_repair_and_a_change_of_peers(hosts: Host
     run_in_guest(guests[0], "until ping -c1 -W2 10.1.0.2 && ping -c1 -W2 10.2.0.2; do :; done")
 
 
+def test_bridges_keep_their_mtu(hosts: Hosts) -> None:
+    """systemd-networkd restarts with each upgrade. Without a fixed MTU, a bridge takes that of its smallest port."""
+    read = "cat /sys/class/net/br-web/mtu /sys/class/net/br-db/mtu"
+    restart = "systemctl restart systemd-networkd; /lib/systemd/systemd-networkd-wait-online -i br-web:off -i br-db:off"
+    port = "ip link add small mtu 1300 master br-web type veth peer name other"
+    for command in (restart, restart, f"ip link delete br-web; {restart}", port):
+        assert hosts.shell("h2", f"{command}; {read}").split() == ["1500", "8950"]
+    hosts.shell("h2", "ip link delete small")
+
+
 def test_security_group_applies_to_a_tunnel(guests: list[Vm]) -> None:
     web = {"network": "web", "ip": ["10.1.0.2/24"], "security_groups": ["closed"]}
     guests[1].ensure(nics=[web, {"network": "db", "ip": ["10.2.0.2/24"]}])

@@ -89,7 +89,7 @@ def files(interfaces: Interfaces) -> dict[str, str]:
         texts.update(_networkd_files(interface, interfaces))
     # JSON is valid YAML, and the host may not have a YAML library yet.
     text = json.dumps({"network": document}, indent=2, sort_keys=True)
-    return {FILE: f"{_HEADER}{text}\n", **texts, **dict(_ifupdown_files(interfaces))}
+    return {FILE: f"{_HEADER}{text}\n", **texts, **dict(_fixed_mtus(interfaces)), **dict(_ifupdown_files(interfaces))}
 
 
 def _ini(*lines: str) -> str:
@@ -156,10 +156,20 @@ def _networkd_files(interface: Interface, interfaces: Interfaces) -> Iterator[tu
         yield f"{_NETWORKD}/{name}", f"{LINK_TO}/run/systemd/network/{target}"
     yield f"{_NETWORKD}/{name}.d/kvmops.conf", _ini(*_drop_in(interface, interfaces))
     if interface.is_created_as(BRIDGE):
-        # A bridge follows the MTU of its ports, unless its MTU was changed after its creation.
-        lines = ["[NetDev]", "MTUBytes=65535"]
+        # systemd-networkd 257 applies this at each start, also to existing bridges.
+        lines = ["[NetDev]", f"MTUBytes={interface.mtu}"]
         lines += ["[Bridge]", "VLANFiltering=yes"] if interface.settings["vlan_filtering"] else []
         yield f"{_NETWORKD}/10-netplan-{interface.name}.netdev.d/kvmops.conf", _ini(*lines)
+
+
+def _fixed_mtus(interfaces: Interfaces) -> Iterator[tuple[str, str]]:
+    """A bridge follows the MTU of its ports, unless its MTU was changed after its creation."""
+    script = "until ip link set dev {0} mtu {2}; do sleep 0.1; done 2>/dev/null; ip link set dev {0} mtu {1}"
+    bridges = [interface for interface in interfaces.values() if interface.is_created_as(BRIDGE)]
+    scripts = [script.format(bridge.name, bridge.mtu, bridge.mtu ^ 1) for bridge in bridges]
+    if scripts:
+        lines = [f"ExecStartPost=-+/usr/bin/timeout 10 sh -c '{text}'" for text in scripts]
+        yield "/etc/systemd/system/systemd-networkd.service.d/kvmops.conf", _ini("[Service]", *lines)
 
 
 def _extension(interface: Interface, interfaces: Interfaces) -> Iterator[str]:
