@@ -49,9 +49,10 @@ options:
   hypervisor_groups:
     description:
       - Groups whose hosts are also read as hypervisors. They must be defined in an inventory source that is loaded
-        before this one, for example in a file of the same directory that comes first in alphabetical order. Variables
-        in C(group_vars) are not available.
+        before this one, for example in a file of the same directory that comes first in alphabetical order.
       - The URI of a host is its variable C(kvm_remote_uri). If it is not set, O(uri_template) is used.
+      - Set C(kvm_remote_uri) and C(ansible_host) in that source. Only C(ansible_user) and C(ansible_become) are also
+        read from C(group_vars) and C(host_vars).
     type: list
     elements: str
     default: []
@@ -60,8 +61,11 @@ options:
       - Template for the URIs of hypervisors without a URI. V({name}) is replaced by the name of the hypervisor, and
         V({host}) by its address. The address is C(ansible_host) for hosts in O(hypervisor_groups), and the name for all
         others.
+      - V({user}) is C(root), except for hosts in O(hypervisor_groups) that have C(ansible_become). For these, the
+        plugin logs in as C(ansible_user), and connects to libvirt with sudo, which must not ask for a password. If that
+        fails, it logs in as root.
     type: str
-    default: qemu+ssh://root@{host}/system
+    default: qemu+ssh://{user}@{host}/system
   key_file:
     description:
       - Private SSH key to read hypervisors whose C(qemu+ssh) URI has no C(keyfile).
@@ -159,20 +163,25 @@ cache_timeout: 60
 """
 
 import hashlib
+import os
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from ansible.constants import LOCALHOST
-from ansible.errors import AnsibleParserError
+from ansible.constants import DEFAULT_LOCAL_TMP, LOCALHOST
+from ansible.errors import AnsibleError, AnsibleParserError
 from ansible.inventory.data import InventoryData
-from ansible.inventory.helpers import get_group_vars
+from ansible.inventory.helpers import get_group_vars, sort_groups
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable
 from ansible.utils.unsafe_proxy import wrap_var
 from ansible.utils.vars import combine_vars
+from ansible.vars.plugins import get_vars_from_inventory_sources
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.arguments import argument_error
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.local_addresses import local_addresses
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.text import printable
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.become import read_with_become, with_sudo
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.guests import read_guests, require_libraries
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.hypervisors import (
     Target,
@@ -216,14 +225,15 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         self.load_cache_plugin()
         try:
             require_libraries()
-            targets = self._targets()
+            targets = self._targets(path)
             self._populate(targets, self._read(targets, self.get_cache_key(path), cache))
         except KvmError as error:
             raise AnsibleParserError(str(error)) from error
 
-    def _targets(self) -> list[Target]:
+    def _targets(self, path: str) -> list[Target]:
         listed = parse_targets(self.get_option("hypervisors"), self.get_option("uri_template"))
-        grouped = [target for group in self.get_option("hypervisor_groups") for target in self._group_targets(group)]
+        hosts = [host for group in self.get_option("hypervisor_groups") for host in self._hosts_of(group)]
+        grouped = [self._host_target(host, path) for host in hosts]
         targets = unique_targets([*listed, *grouped])
         if not targets:
             raise ValidationError(
@@ -231,21 +241,36 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             )
         return targets
 
-    def _group_targets(self, name: str) -> list[Target]:
+    def _hosts_of(self, name: str) -> list[Any]:
         group = self.inventory.groups.get(name)
         if group is None:
             raise ValidationError(
                 f"hypervisor_groups: group '{name}' does not exist in the inventory sources loaded before this one; "
                 "load its file first, or list the hosts in 'hypervisors'."
             )
-        return [self._host_target(host) for host in group.get_hosts()]
+        return list(group.get_hosts())
 
-    def _host_target(self, host: Any) -> Target:
+    def _host_target(self, host: Any, path: str) -> Target:
         variables = combine_vars(get_group_vars(host.get_groups()), host.vars)
         if variables.get("kvm_remote_uri"):
             return Target(host.name, str(variables["kvm_remote_uri"]))
         address = str(variables.get("ansible_host") or host.name)
-        return from_template(self.get_option("uri_template"), host.name, address)
+        return from_template(self.get_option("uri_template"), host.name, address, self._user(host, path))
+
+    def _user(self, host: Any, path: str) -> str:
+        """Return ansible_user for a host with become. Return root for other hosts, and if the variables have errors."""
+        groups = sort_groups({self.inventory.groups["all"], *host.get_groups()})
+        sources = [*self.inventory.processed_sources, os.path.dirname(path)]
+        try:
+            of_groups, of_host = (
+                get_vars_from_inventory_sources(self.loader, sources, entities, "all") for entities in (groups, [host])
+            )
+            variables = {**get_group_vars(groups), **of_groups, **host.vars, **of_host}
+            self.templar.available_variables = variables
+            become, user = (self.templar.template(variables.get(f"ansible_{name}", "")) for name in ("become", "user"))
+        except AnsibleError:
+            return "root"
+        return str(user or "") if boolean(become, strict=False) else "root"
 
     def _read(self, targets: list[Target], key: str, cache: bool) -> dict[str, HypervisorData]:
         """Return the data of all reachable hypervisors by name, from the cache if possible."""
@@ -264,15 +289,19 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         return hashlib.sha256(identity.encode()).hexdigest()[:24]
 
     def _read_hypervisors(self, targets: list[Target]) -> dict[str, HypervisorData]:
-        seconds, sources = self.get_option("timeout"), list(self.get_option("addresses"))
-        uris = {target.name: target.with_key(self.get_option("key_file")).non_interactive_uri for target in targets}
-        jobs = {name: partial(read_guests, uri, sources, seconds) for name, uri in uris.items()}
-        results = run_all(jobs, seconds, self.get_option("parallel"))
+        jobs = {target.name: self._job(target) for target in targets}
+        results = run_all(jobs, self.get_option("timeout"), self.get_option("parallel"))
         for target in targets:
             error = results[target.name].error
             if error:
                 self.display.warning(f"Hypervisor {target.name} is skipped: {printable(target.redacted(error))}")
         return {name: result.value for name, result in results.items() if not result.error}
+
+    def _job(self, target: Target) -> Callable[[], HypervisorData]:
+        read = partial(read_guests, sources=list(self.get_option("addresses")), seconds=self.get_option("timeout"))
+        logins = [with_sudo(target, DEFAULT_LOCAL_TMP), Target("", target.root_uri)] if target.root_uri else [target]
+        uris = [login.with_key(self.get_option("key_file")).non_interactive_uri for login in logins]
+        return partial(read_with_become, read, *uris) if target.root_uri else partial(read, *uris)
 
     def _populate(self, targets: list[Target], data: dict[str, HypervisorData]) -> None:
         found = [

@@ -22,6 +22,8 @@ class Target:
 
     name: str
     uri: str
+    # Set if the user of `uri` needs sudo: the same URI for root.
+    root_uri: str = ""
 
     @property
     def parts(self) -> SplitResult:
@@ -72,8 +74,8 @@ def unique_targets(targets: Iterable[Target]) -> list[Target]:
     return list(unique.values())
 
 
-def from_template(template: str, name: str, address: str) -> Target:
-    """Return a hypervisor with the URI from a template with {name} and {host}.
+def from_template(template: str, name: str, address: str, user: str = "root") -> Target:
+    """Return a hypervisor with the URI from a template with {name}, {host}, and {user}. Without a user, ssh chooses it.
 
     Raises ValidationError if the name or the address contains characters that have a special meaning in a URI or shell.
     """
@@ -81,7 +83,12 @@ def from_template(template: str, name: str, address: str) -> Target:
         if not re.fullmatch(r"[A-Za-z0-9_.:\[\]%-]+", text) or text.startswith("-"):
             raise ValidationError(f"'{text}' is not a valid hostname; use a URI, or set 'name' and 'uri'.")
     host = f"[{address}]" if ":" in address and not address.startswith("[") else address
-    return Target(name, template.replace("{name}", name).replace("{host}", host))
+    uri = template.replace("{name}", name).replace("{host}", host)
+    as_root, as_user = (
+        uri.replace("{user}@", f"{quote(login, safe='')}@" if login else "") for login in ("root", user)
+    )
+    needs_sudo = as_user != as_root and urlsplit(as_root).scheme.endswith("+ssh")
+    return Target(name, as_user, as_root) if needs_sudo else Target(name, as_root)
 
 
 def _parse_target(entry: Any, template: str) -> Target:

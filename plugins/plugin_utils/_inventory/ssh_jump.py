@@ -8,6 +8,7 @@ from __future__ import annotations
 import hashlib
 import shlex
 from collections.abc import Sequence
+from urllib.parse import unquote
 
 from .hypervisors import Target
 
@@ -46,7 +47,7 @@ def ssh_command(target: Target, *options: str) -> list[str]:
     """Return the ssh program with these options, followed by the options from the URI of the hypervisor."""
     parts, parameters = target.parts, target.parameters
     key, unverified = parameters.get("keyfile"), parameters.get("no_verify", "0") != "0"
-    user = ["-l", parts.username] if parts.username else []
+    user = ["-l", unquote(parts.username)] if parts.username else []
     port = ["-p", str(parts.port)] if parts.port and parts.scheme.endswith("ssh") else []
     trust = ["-o", "StrictHostKeyChecking=no"] if unverified else []
     return [parameters.get("command", "ssh"), *options, *trust, *user, *port, *(["-i", key] if key else [])]

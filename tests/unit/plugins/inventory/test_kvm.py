@@ -284,3 +284,41 @@ def test_same_vms_in_two_configuration_files(load: Load, uri: str, warnings: lis
         "web02@h2": "h2",
     }
     assert len(warnings) == 2
+
+
+BECOME = {"ansible_user": "ops", "ansible_become": True}
+AS_ROOT = ["root sh"]
+# For each case: the variables in the hosts file, other files, and the logins with the first word of their command.
+LOGINS = {
+    "no variables": ({}, {}, AS_ROOT),
+    "a user without become": ({"ansible_user": "ops"}, {}, AS_ROOT),
+    "root with become": ({**BECOME, "ansible_user": "root"}, {}, AS_ROOT),
+    "hosts file": (BECOME, {}, ["ops sudo", *AS_ROOT]),
+    "group_vars": ({}, {"group_vars/kvm_hosts.yml": BECOME}, ["ops sudo", *AS_ROOT]),
+    "all hosts": ({}, {"group_vars/all.yml": {**BECOME, "ansible_become": "yes"}}, ["ops sudo", *AS_ROOT]),
+    "host_vars": (BECOME, {"host_vars/h1.yml": {"ansible_become": False}}, AS_ROOT),
+    "template": ({**BECOME, "ansible_user": "{{ admin }}", "admin": "a@b"}, {}, ["a@b sudo", *AS_ROOT]),
+    "undefined variable": ({**BECOME, "ansible_user": "{{ admin }}"}, {}, AS_ROOT),
+    "user of ssh": ({"ansible_become": True}, {}, ["- sudo", *AS_ROOT]),
+}
+FAILING_SSH = """#!/bin/sh
+user=-
+while [ "$1" != -- ]; do [ "$1" = -l ] && user=$2; shift; done
+echo "$user ${3%% *}" >> "$0.log"
+exit 255
+"""
+
+
+@pytest.mark.parametrize(("group", "files", "logins"), LOGINS.values(), ids=LOGINS)
+def test_login_follows_become(
+    load: Load, tmp_path: Path, warnings: list[str], group: dict[str, Any], files: dict[str, Any], logins: list[str]
+) -> None:
+    for name, content in {"hosts.yml": {"kvm_hosts": {"hosts": {"h1": None}, "vars": group}}, **files}.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(yaml.safe_dump(content), encoding="utf-8")
+    (tmp_path / "ssh").write_text(FAILING_SSH, encoding="utf-8")
+    (tmp_path / "ssh").chmod(0o700)
+    template = f"qemu+ssh://{{user}}@{{host}}/system?command={tmp_path}/ssh"
+    load(tmp_path / "hosts.yml", hypervisor_groups=["kvm_hosts"], uri_template=template, timeout=600)
+    assert (tmp_path / "ssh.log").read_text(encoding="utf-8").splitlines() == logins
+    assert ("sudo without a password" in warnings[0]) == (logins != AS_ROOT)
