@@ -1,5 +1,5 @@
 ---
-# Causes a real failure, and reports the recovery. docs/ha-failures.md describes the variables.
+# Causes a real failure, and reports the recovery. docs/drill.md describes the variables.
 - name: Run a failover drill
   hosts: kvm_hosts
   gather_facts: false

@@ -42,9 +42,9 @@ recovery:
 
 templates:
   kvm_peer_uri:
-    description: 'Host variable: libvirt URI under which the other hosts of the cluster reach this host, such as `qemu+ssh://root@10.0.1.11/system`.
-      If the first host of a cluster has it, only that host downloads templates for local pools, and the other hosts copy them from there. The
-      hosts need SSH access to each other, as created by the playbook `onboard`.'
+    description: 'Host variable: libvirt URI under which the other hosts reach this host, such as `qemu+ssh://root@10.0.1.11/system`. Migrations
+      to the host use it, also those of Pacemaker; their default is SSH to its `ansible_host` or name. If the first host of a cluster has the
+      variable, only that host imports templates into local pools, and the others copy them from there.'
     type: str
 
 vms:
@@ -71,7 +71,7 @@ guests:
     type: int
     default: 300
   kvm_guest_roles:
-    description: 'Variable of [guests](#vms-as-inventory-hosts): list of roles that the playbook `configure` applies.'
+    description: 'Variable of [guests](guests.md): list of roles that the playbook `configure` applies.'
     type: list
 
 selection:

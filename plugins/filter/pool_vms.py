@@ -11,8 +11,8 @@ version_added: 1.0.0
 author:
   - KVM Ops (@kvmops)
 description:
-  - Takes pools of equal VMs, and returns the desired state of each VM. VMs are assigned to users, return to their pool
-    when they stop, and are created or deleted until the pool has its size.
+  - Takes pools of identical VMs, and returns the desired state of each VM. VMs are assigned to users, return to their
+    pool when they stop, and are created or deleted until the pool has its size.
   - The metadata C(vm_pool) of a VM is the name of its pool. VMs without it are never changed. Neither are copies
     of a member, and VMs whose name is not that of the pool with a number. The user of a VM is its owner.
   - The role P(kvmops.datacenter.vm_fleet#role) uses this filter. It does not connect to the hosts and does not change

@@ -82,7 +82,7 @@ options:
         description: Time after which a host counts as reset by sbd.
         type: float
   quorum_device:
-    description: Inventory name or address of the quorum device. An empty text removes it. If not set, it is kept.
+    description: Inventory name or address of the quorum device. An empty string removes it. If not set, it is kept.
     type: str
   without_fencing:
     description: Accept hosts that cannot be fenced. If the cluster has no fence device at all, fencing is turned off.

@@ -18,7 +18,7 @@ description:
   - When a snapshot is deleted, its images are merged while the VM runs. No image is deleted that another snapshot,
     VM, or volume needs.
   - If a run is interrupted, run the task again. It completes the change, or removes what is left of it.
-  - Snapshots are no backups, because they are on the same storage as the VM.
+  - A snapshot is not a backup, because it is on the same storage as the VM.
 options:
   vm:
     description: Name of the VM. Mutually exclusive with O(vms).
@@ -34,7 +34,7 @@ options:
       - V(reverted) discards everything that was changed since the snapshot, and starts the VM again if it is running.
         This happens each time the task runs.
       - V(frozen) only freezes the file systems of the guests, as the first of two tasks that create snapshots of VMs on
-        several hosts at the same moment. The next one sets O(quiesce), which thaws them.
+        several hosts at the same point in time. The next one sets O(quiesce), which thaws them.
     type: str
     choices: [present, absent, reverted, frozen]
     default: present
@@ -130,7 +130,7 @@ EXAMPLES = r"""
     series: daily
     keep: 7
 
-- name: Create snapshots of an application and its database at the same moment
+- name: Create snapshots of an application and its database at the same point in time
   kvmops.datacenter.kvm_snapshot:
     vms: [web01, db01]
     name: release-2

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pools of equal VMs that are assigned to users. This calculates the desired state of each VM from the current VMs.
+"""Pools of identical VMs that are assigned to users. This calculates the desired state of each VM from the current VMs.
 
 The metadata of a VM contains the name of its pool, so that no other VM is ever changed. Its owner is the user. A
 stateless VM returns to its pool when it stops.

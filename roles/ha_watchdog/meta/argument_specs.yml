@@ -77,7 +77,7 @@ argument_specs:
         default: []
       ha_watchdog_quorum_device:
         description:
-          - Inventory name of a machine outside the cluster that gets a vote. An empty text removes it. If not set, it is not changed.
+          - Inventory name of a machine outside the cluster that gets a vote. An empty string removes it. If not set, it is not changed.
           - Inventory variable C(kvm_ha_quorum_device).
         type: str
       ha_watchdog_placement:
