@@ -16,6 +16,18 @@ description:
   - Options that are not set are not managed. VMs created with other tools can be managed too. Settings that have no
     option are preserved.
   - If a run is interrupted, run the task again to complete it.
+  - "B(Example:) C(kvmops.datacenter.kvm_vm: {name: web01, template: debian12, memory: 2GiB, state: running})"
+  - B(Common options.) Most tasks need only these. The complete list follows in alphabetical order.
+  - O(name), O(template) - The VM, and the template from which it is created.
+  - O(state) - V(present), V(running), V(stopped), V(restarted), or V(absent).
+  - O(vcpus), O(memory) - Its size, such as V(2) and V(4GiB).
+  - "O(disks) - Its disks, such as C([{name: root, size: 20GiB}])."
+  - "O(nics) - Its network interfaces, such as C([{network: default}])."
+  - O(cloud_init) - SSH keys, users, and packages for the first boot.
+  - O(wait_for) - Wait for V(ip), V(agent), or V(ssh) after the start.
+  - O(autostart) - Start the VM when the host boots.
+  - O(apply) - Whether a change may restart the VM.
+  - O(remove_disks) - Delete the disks with the VM.
 options:
   name:
     description: Name of the VM.
