@@ -1,0 +1,216 @@
+ancestor: null
+releases:
+  1.0.0:
+    changes:
+      breaking_changes:
+      - A selection that matches both a VM and a tag of other VMs is refused. Write
+        ``vm_db`` or ``tag_db``.
+      - Deleted data goes to a trash. To get the space back at once, set ``trash_days``
+        or ``kvm_trash_days`` to 0.
+      - If d43bea4 was interrupted while it deleted a VM, complete that deletion before
+        you upgrade.
+      - On hosts with AppArmor, run ``kvm_snapshot`` once for each linked clone that
+        already has snapshots. Otherwise, it may not start.
+      - Since d43bea4, ``kvm_purge`` requires ``kvm_fleet_name`` and ``kvm_vms``,
+        and has a limit.
+      - Since d43bea4, ``site`` onboards the hosts first. To keep your own setup,
+        set ``kvm_manage_hosts`` to ``false``.
+      - Since d43bea4, an existing volume that looks like qcow2 needs ``format``,
+        unless a VM of the host has it as a disk.
+      - 'Since d43bea4, guests without a known address have the ``ansible_host`` ``address-unknown.invalid``.
+        If DNS knows them, set ``ansible_host: kvm_name`` in ``compose``.'
+      deprecated_features:
+      - Sizes without a unit, and some names of d43bea4, are deprecated. They work
+        until 2.0.0, and the warning names the replacement.
+      major_changes:
+      - Automation - use the guests as an inventory, also with ``become``, and run
+        the playbooks as job templates in AWX.
+      - Failures - restart VMs with Pacemaker and fencing, rehearse failovers, and
+        recover the VMs of a lost host.
+      - Hosts - install and tune them, exchange keys and certificates, and evacuate
+        or retire them.
+      - Networks - manage libvirt networks, security groups, bonds, VLANs, Open vSwitch,
+        and VXLAN, with rollback.
+      - Storage - manage pools of all libvirt types, volumes, and disk locks. Deleted
+        VMs and disks stay in a trash for three days.
+      - VMs - create them from templates or ISO images, change them while they run,
+        replace them in batches, and lend them as desktops. Take snapshots, and migrate
+        them live.
+      release_summary: First release. It turns Linux servers into a cluster of KVM
+        hosts, and manages their VMs, templates, storage, and networks from an inventory.
+        To upgrade from the commit d43bea4 or 54f2657, install the collection, run
+        your playbooks with ``--check``, and then run them for real. ``docs/upgrading.md``
+        has the complete list of exceptions and deprecated names.
+      security_fixes:
+      - Since d43bea4, a guest cannot redirect Ansible to a hypervisor or to the control
+        node by reporting a false address.
+      - Since d43bea4, the format of an image is no longer detected from its content,
+        with which a guest could read files of its host.
+      - d43bea4 stored a hash of cloud-init and Ignition data in the domain XML, from
+        which passwords can be guessed. The first run removes it, and reports a change.
+        Old copies of the XML still contain it, so change weak passwords.
+    fragments:
+    - 1.0.0.yml
+    modules:
+    - description: Manage many virtual machines on one host
+      name: kvm_fleet
+      namespace: ''
+    - description: Manage the high availability of VMs
+      name: kvm_ha
+      namespace: ''
+    - description: Manage a cluster of Corosync and Pacemaker
+      name: kvm_ha_cluster
+      namespace: ''
+    - description: Cause a failure in a cluster, and measure the recovery
+      name: kvm_ha_drill
+      namespace: ''
+    - description: Put a host of the cluster into standby
+      name: kvm_ha_host
+      namespace: ''
+    - description: Get the status of the cluster for high availability
+      name: kvm_ha_info
+      namespace: ''
+    - description: Configure libvirt, the firewall, and the kernel of a KVM host
+      name: kvm_host
+      namespace: ''
+    - description: Check whether a machine can be a KVM host
+      name: kvm_host_check
+      namespace: ''
+    - description: Get information about a KVM host
+      name: kvm_host_info
+      namespace: ''
+    - description: Configure the bonds, VLANs, bridges, and tunnels of a KVM host
+      name: kvm_host_network
+      namespace: ''
+    - description: Establish trust between hosts for live migration
+      name: kvm_host_trust
+      namespace: ''
+    - description: Configure the watchdog of a KVM host, for systemd or sbd
+      name: kvm_host_watchdog
+      namespace: ''
+    - description: Find cloud images of operating systems
+      name: kvm_image_info
+      namespace: ''
+    - description: Find and identify installation media
+      name: kvm_media_info
+      namespace: ''
+    - description: Migrate virtual machines to another host, or their disks to other
+        storage pools
+      name: kvm_migrate
+      namespace: ''
+    - description: Manage virtual networks
+      name: kvm_network
+      namespace: ''
+    - description: Verify the logical networks between the hosts of a cluster
+      name: kvm_network_check
+      namespace: ''
+    - description: Get information about virtual networks
+      name: kvm_network_info
+      namespace: ''
+    - description: Manage storage pools
+      name: kvm_pool
+      namespace: ''
+    - description: Check whether hosts share the same storage
+      name: kvm_pool_check
+      namespace: ''
+    - description: Get information about storage pools
+      name: kvm_pool_info
+      namespace: ''
+    - description: Manage security groups for the NICs of VMs
+      name: kvm_security_group
+      namespace: ''
+    - description: Manage snapshots of virtual machines
+      name: kvm_snapshot
+      namespace: ''
+    - description: Manage VM templates
+      name: kvm_template
+      namespace: ''
+    - description: Get information about VM templates
+      name: kvm_template_info
+      namespace: ''
+    - description: List, restore, and empty the trash of storage pools
+      name: kvm_trash
+      namespace: ''
+    - description: Manage a virtual machine
+      name: kvm_vm
+      namespace: ''
+    - description: Get information about virtual machines
+      name: kvm_vm_info
+      namespace: ''
+    - description: Manage storage volumes
+      name: kvm_volume
+      namespace: ''
+    - description: Get information about storage volumes
+      name: kvm_volume_info
+      namespace: ''
+    objects:
+      role:
+      - description: Manage the networks of a cluster
+        name: cluster_networking
+        namespace: null
+      - description: Manage a high availability cluster
+        name: ha_watchdog
+        namespace: null
+      - description: Take a KVM host out of service, and return it
+        name: host_maintenance
+        namespace: null
+      - description: Turn Linux machines into the KVM hosts of a cluster
+        name: host_onboarding
+        namespace: null
+      - description: Manage the storage pools of a cluster
+        name: storage
+        namespace: null
+      - description: Manage the template library of a cluster
+        name: template_library
+        namespace: null
+      - description: Manage a fleet of VMs on the hosts of a cluster
+        name: vm_fleet
+        namespace: null
+    plugins:
+      filter:
+      - description: Determine the shared pools and the pool roles of a cluster
+        name: cluster_pools
+        namespace: null
+      - description: Choose the hosts that VMs are migrated to
+        name: destinations
+        namespace: null
+      - description: Combine the preflight checks of a cluster into one report
+        name: host_problems
+        namespace: null
+      - description: Find the owners and collisions of MAC addresses in a cluster
+        name: mac_usage
+        namespace: null
+      - description: Return the address of a host in the logical network with a role
+        name: network_address
+        namespace: null
+      - description: Find misspelled options of networks, pools, security groups,
+          templates, and VMs
+        name: option_errors
+        namespace: null
+      - description: List the networks, pools, and templates that loops would create
+        name: planned
+        namespace: null
+      - description: Determine the VMs of desktop pools
+        name: pool_vms
+        namespace: null
+      - description: Resolve the image names of templates
+        name: resolve_images
+        namespace: null
+      - description: Assign VMs to hosts
+        name: spread
+        namespace: null
+      - description: Compare the storage of hosts
+        name: storage_faults
+        namespace: null
+      inventory:
+      - description: Inventory of the guests of KVM hosts
+        name: kvm
+        namespace: null
+      lookup:
+      - description: Read image catalogs
+        name: image_catalog
+        namespace: null
+      - description: Find misspelled variables of the playbooks and roles
+        name: variable_errors
+        namespace: null
+    release_date: '2026-12-26'
