@@ -24,21 +24,23 @@ documentation: https://github.com/kvmops/kvmops.datacenter/tree/main/docs
 homepage: https://github.com/kvmops/kvmops.datacenter
 issues: https://github.com/kvmops/kvmops.datacenter/issues
 build_ignore:
-  - .ansible
-  - .cache
-  - .ci
-  - .git
-  - .gitignore
-  - .hypothesis
-  - .venv
-  - .mypy_cache
-  - .pytest_cache
-  - .ruff_cache
-  - .coverage
+  - ".*"
   - __pycache__
+  - "*-requirements.txt"
   - "*.pyc"
   - "*.tar.gz"
+  - CONTRIBUTING.md
+  - Makefile
+  - ansible.cfg
+  - bindep.txt
   - build
   - changelogs/.plugin-cache.yaml
+  - changelogs/config.yaml
+  - changelogs/fragments
   - collections
-  - tests/output
+  - conftest.py
+  - extensions
+  - inventories/lab
+  - pyproject.toml
+  - tests
+  - tools
