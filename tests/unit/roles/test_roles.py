@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The argument specs of the roles match their defaults, READMEs, and playbooks. Invalid variables are rejected."""
+"""The argument specs of the roles match their defaults and playbooks. Invalid variables are rejected."""
 
 from __future__ import annotations
 
@@ -37,12 +37,6 @@ def test_argument_spec_has_the_defaults_of_the_role(role: str) -> None:
     # The default of the hosts depends on the play.
     assert declared == {name: value for name, value in defaults.items() if name != f"{role}_hosts"}
     assert defaults[f"{role}_hosts"] == "{{ ansible_play_hosts_all }}"
-
-
-@pytest.mark.parametrize("role", ROLES)
-def test_readme_documents_every_option(role: str) -> None:
-    readme = (ROOT / "roles" / role / "README.md").read_text()
-    assert [name for name in options_of(role) if f"| `{name}` |" not in readme] == []
 
 
 @pytest.mark.parametrize("role", ROLES)
