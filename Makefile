@@ -62,8 +62,9 @@ lab-down: ## stop the lab, including the second lab of the tests (root)
 	@tests/lab/lab down
 	@KVMOPS_LAB_NAME=kvmops1 tests/lab/lab down
 
-docs: venv ## check links, file names, and examples in the documentation
+docs: venv ## check the manual, and build it with the reference as a site in build/docs
 	@$(VENV)/python -m tools.docs_check
+	@$(VENV)/python -m tools.site
 
 build: venv ## build the collection archive in build/
 	@$(VENV)/ansible-galaxy collection build --force --output-path build

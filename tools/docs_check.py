@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check links, names, and examples in the documentation, and print the problems.
+"""Check links, names, examples, and commands in the documentation, and print the problems.
 
 A fenced block that starts with ```` ```yaml title="path" ```` must be identical to the file at that path. With
 `excerpt="path"`, its lines must occur in the file. A line with `...` stands for omitted lines.
@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from tools.link import ROOT
+from tools.pages import commands_in, tested_commands
 from tools.testing.sanity import tracked
 
 LINK = re.compile(r"(?<!!)\[[^\]]*\]\(([^)\s]+)\)")
@@ -28,6 +29,7 @@ COLLECTION_NAME = re.compile(r"\bkvmops\.datacenter\.(\w+)")
 MAKE = re.compile(r"^ *(?:\$ )?make((?: +[a-z][a-z-]*)+)(?: *#.*)?$|`make ([a-z-]+)`", re.MULTILINE)
 TARGET = re.compile(r"^([a-z-]+):", re.MULTILINE)
 PLUGIN_TYPES = ("action", "doc_fragments", "filter", "inventory", "lookup", "module_utils", "modules")
+INLINE_COMMAND = re.compile(r"`(ansible(?:-[a-z]+)? [^`]+)`")
 GENERATED = ("CHANGELOG.md",)
 
 
@@ -115,10 +117,23 @@ def page_problems(root: Path, page: Path) -> Iterator[str]:
     yield from name_problems(root, text)
 
 
+def command_problems(page: Path, tested: set[tuple[Path, str]]) -> Iterator[str]:
+    """Yield the commands of a page that no test runs. `name_problems` checks those of make."""
+    text = page.read_text(encoding="utf-8")
+    for command in commands_in(text):
+        if (page.resolve(), command) not in tested and not MAKE.fullmatch(command):
+            yield f"{command}: no test runs this command; see tools/pages.py, or use a fenced block for other text"
+    for command in INLINE_COMMAND.findall(FENCE.sub("", text)):
+        yield f"{command}: no test can run this command; move it to an indented block"
+
+
 def problems(root: Path = ROOT) -> list[str]:
     """Return the problems of all pages."""
     pages = [name for name in tracked(root) if name.endswith(".md") and name not in GENERATED]
-    return [f"{name}: {problem}" for name in pages for problem in page_problems(root, root / name)]
+    tested = tested_commands(root)
+    found = [f"{name}: {problem}" for name in pages for problem in page_problems(root, root / name)]
+    manual = [name for name in pages if not name.startswith("tests/")]
+    return found + [f"{name}: {problem}" for name in manual for problem in command_problems(root / name, tested)]
 
 
 def main() -> None:

@@ -5,22 +5,22 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 from dataclasses import replace
 
 import pytest
 
 from tests.faults.test_migration_faults import control
-from tests.integration.playbooks.running import ROOT, play
+from tests.integration.playbooks.running import play
 from tests.integration.support.cleaning import remove_domain
 from tests.integration.support.fixtures import TINY
 from tests.integration.support.guests import run_in_guest
 from tests.integration.support.marks import MarkedVm, disk
 from tests.integration.support.records import cleaned, forget_store, records
 from tests.integration.support.vms import canonical
+from tools.pages import commands
 
-(COMMAND,) = re.findall(r"ansible-playbook -i hosts.yml \S+\.recover (.*)", (ROOT / "docs/recovery.md").read_text())
+(COMMAND,) = commands("recovery.md", "ansible-playbook -i hosts.yml kvmops.datacenter.recover ")
 PREFIX = "t-lost-"
 POOL, PATH, LOCAL = f"{PREFIX}shared", "/srv/shared/t-lost", "/var/lib/libvirt/t-lost"
 WEB, DB, OFF, SCRATCH, FOREIGN = (f"{PREFIX}{name}" for name in ("web", "db", "off", "scratch", "foreign"))

@@ -120,8 +120,8 @@ class Cluster:
 
     def _tune_storage(self, seconds: int) -> None:
         """Run the documented command with another time after which GlusterFS gives up on a host."""
-        command = "\n".join(line for line in commands("ha-failures.md") if line.startswith("gluster "))
-        self.shell("h1", command.replace(" 2", f" {seconds}"))
+        (*tuning,) = commands("shared-storage.md")
+        self.shell("h1", "\n".join(tuning).replace(" 2", f" {seconds}"))
         for host in self.hosts:
             self.shell(host, "systemctl restart lab-shared")
 

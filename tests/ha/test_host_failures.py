@@ -14,7 +14,7 @@ import pytest
 from tests.ha.support import Cluster, eventually
 from tests.ha.witness import Writer, duplicates, fencings
 from tests.integration.support.job_templates import run_job_template
-from tests.onboarding.support import run_lab
+from tests.onboarding.support import commands, run_lab
 
 NAME = "writer"
 
@@ -133,6 +133,19 @@ def test_power_loss_in_a_drill(cluster: Cluster, writer: Writer, linux: str, tmp
     assert writer.host != host
     for text in ("passed", f"failure of {host}", f"{host} was fenced", f"runs on {writer.host}", f"{linux} answers"):
         assert text in report.read_text()
+
+
+@pytest.mark.soak
+def test_documented_drill(cluster: Cluster, writer: Writer, tmp_path: Path) -> None:
+    (drill,) = commands("drill.md")
+    _program, _option, _inventory, playbook, *options = drill.split()
+    boot, report = cluster.boots()["h3"], tmp_path / "report.md"
+    variables = {"kvm_drill_windows": ["00:00-12:00", "12:00-00:00"], "kvm_drill_report": str(report)}
+    cluster.play(playbook.removeprefix("kvmops.datacenter."), variables, *options)
+    cluster.wait_until_healthy()
+    assert "h3 was fenced" in report.read_text()
+    assert cluster.boots()["h3"] != boot
+    assert writer.is_locked()
 
 
 @pytest.mark.soak

@@ -19,6 +19,7 @@ import yaml
 from tests.integration.playbooks.running import ANSIBLE, ROOT
 from tests.integration.support.lab import SSH, Lab
 from tests.integration.support.saved_modules import add_user, save_bytecode
+from tools import pages
 
 LAB_VARIABLES = {
     **yaml.safe_load((ROOT / "inventories/lab/hosts.yml").read_text())["kvm_hosts"]["vars"],
@@ -44,19 +45,18 @@ def bare_lab(count: int = 3) -> Lab:
     return lab
 
 
-def _page(name: str) -> str:
-    text = (ROOT / "docs" / name).read_text().replace("PATH_OF_THE_CHECKOUT", str(ROOT))
-    return re.sub(r"kvm(\d)\.example\.org", r"h\1", text)
+def _for_the_lab(text: str) -> str:
+    return re.sub(r"kvm(\d)\.example\.org", r"h\1", text.replace("PATH_OF_THE_CHECKOUT", str(ROOT)))
 
 
 def commands(page: str) -> list[str]:
     """Return the commands of a page, for the hosts of the lab."""
-    return re.findall(r"^    (\S.*)", re.sub(r"^```.*?^```", "", _page(page), flags=re.M | re.S), re.M)
+    return [_for_the_lab(command) for command in pages.commands(page)]
 
 
 def examples(page: str) -> list[str]:
     """Return the YAML examples of a page, for the hosts of the lab."""
-    return re.findall(r"^```yaml\n(.*?)^```", _page(page), re.M | re.S)
+    return re.findall(r"^```yaml\n(.*?)^```", _for_the_lab((ROOT / "docs" / page).read_text()), re.M | re.S)
 
 
 @dataclass(frozen=True)

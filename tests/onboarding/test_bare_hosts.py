@@ -18,6 +18,7 @@ from tests.integration.playbooks.running import ROOT, play
 from tests.integration.support.job_templates import run_job_template
 from tests.integration.support.lab import Lab
 from tests.onboarding.support import UNCHANGED, bare_lab, shell
+from tools.pages import commands
 
 
 def replaced(path: str, expression: str) -> tuple[str, str]:
@@ -100,6 +101,21 @@ def test_demo_installs_the_documented_packages(lab: Lab) -> None:
     assert not re.search("is skipped|deprecat", demo.stderr, re.I), demo.stderr
     (documented,) = re.findall(r"^\| `minimal` \|(.*?)\|", (ROOT / "roles/host_onboarding/README.md").read_text(), re.M)
     assert set(lab.exec("h2", "apt-mark", "showmanual").split()) - before == set(documented.split()) - before
+
+
+def test_commands_after_the_demo() -> None:
+    _, check, apply, graph, uptime, _ = commands("quickstart.md")
+
+    def output(command: str) -> str:
+        done = subprocess.run(
+            command.split(), cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+        )
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done.stdout
+
+    assert re.findall(r"changed=(\d+)", output(check) + output(apply)) == ["0"] * 6
+    assert "@tag_web:" in output(graph)
+    assert output(uptime).count("load average") == 3
 
 
 def test_second_run_after_a_reboot_changes_nothing(lab: Lab) -> None:

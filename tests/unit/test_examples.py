@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import ast
 import importlib
 import re
 from collections.abc import Iterator
@@ -82,3 +83,25 @@ def test_examples_of_modules(module: str) -> None:
 def test_invalid_example_is_detected() -> None:
     page = "```yaml\nkvm_vms: [{name: a, vcpsu: 1, host: h1}]\n```\n"
     assert errors(list(documents(page, page=True))) == ["unknown option 'vcpsu'; did you mean 'vcpus'?"]
+
+
+def test_all_playbooks_are_in_their_table() -> None:
+    listed = re.findall(r"^\| `(\w+)` \|", (ROOT / "docs/playbooks.md").read_text(), re.MULTILINE)
+    assert sorted(listed) == sorted(file.stem for file in ROOT.glob("playbooks/*.yml"))
+
+
+def test_messages_for_troubleshooting_exist() -> None:
+    """An ellipsis on the page stands for a value in the message."""
+    nodes = (node for file in ROOT.glob("plugins/**/*.py") for node in ast.walk(ast.parse(file.read_text())))
+    parts = (
+        node.values if isinstance(node, ast.JoinedStr) else [node]
+        for node in nodes
+        if isinstance(node, (ast.JoinedStr, ast.Constant))
+    )
+    source = "\n".join(
+        "".join(str(part.value) if isinstance(part, ast.Constant) else "…" for part in text) for text in parts
+    )
+    cells = re.findall(r"^\| (`.*?) \|", (ROOT / "docs/troubleshooting.md").read_text(), re.MULTILINE)
+    messages = [message for cell in cells for message in re.findall(r"`(.*?)`", cell)]
+    assert messages
+    assert [message for message in messages if message not in source] == []

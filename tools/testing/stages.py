@@ -176,6 +176,7 @@ STAGES: dict[str, Callable[[Runner], Counts]] = {
     "lint": lint,
     "sanity": sanity,
     "unit": tests("tests/unit", "-n", "2"),
+    "docs": tests("tests/docs"),
     "lab-down-first": lab("down", names=LABS),
     "lab-up": lab("up", names=LABS),
     "lab-isolation": tests("tests/lab_isolation"),
@@ -208,6 +209,7 @@ STAGES: dict[str, Callable[[Runner], Counts]] = {
 EVERYTHING = tuple(name for name in STAGES if name not in {"benchmarks", "faults", "soak"})
 ONLY_IN_FULL_TIER = frozenset(
     {
+        "docs",
         "lab-reset",
         "molecule",
         "lab-lifecycle",
@@ -219,7 +221,7 @@ ONLY_IN_FULL_TIER = frozenset(
     }
 )
 QUICK = tuple(name for name in EVERYTHING if name not in ONLY_IN_FULL_TIER)
-WITHOUT_LAB = frozenset({"lint", "sanity", "unit"})
+WITHOUT_LAB = frozenset({"lint", "sanity", "unit", "docs"})
 EXCLUSIVE = frozenset({"benchmarks"})
 # These start and stop their own labs. Those that use the second lab run beside the others.
 OTHER_LAB = ("networks", "ha", "ha-slow")

@@ -5,16 +5,20 @@
 
 from __future__ import annotations
 
+import subprocess
 from pathlib import Path
 from typing import Any
 
+import yaml
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.wait import wait_for
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest.addresses import agent_responds
 
 from tests.integration.support.fixtures import TEMPLATE, assert_success
 from tests.integration.support.inventories import Run, parse_inventory
-from tests.integration.support.lab import Lab
+from tests.integration.support.lab import SSH, Lab
 from tests.integration.support.modules import Modules
+from tests.integration.support.saved_modules import ADD_USER
+from tests.onboarding.support import commands, examples
 
 KEY = Path("/var/lib/kvmops-lab/id_ed25519")
 # Time limit for guests under emulation, in seconds.
@@ -91,6 +95,41 @@ def test_ssh_through_hypervisor(
     assert process.returncode == 0, process.stdout + process.stderr
     assert nic["mac"] in process.stdout.split()
     assert [file.name for file in tmp_path.iterdir()] == ["kvm.yml"]
+
+
+def test_user_with_become(lab: Lab, run_module: Modules, name_prefix: str, prepared_host: str, tmp_path: Path) -> None:
+    """The examples of the manual. The user is not in the group libvirt, and root cannot log in."""
+    name = f"{name_prefix}become"
+    facts = create_fleet(
+        run_module, name_prefix, prepared_host, [{"name": name, "state": "running", "wait_for": "ssh"}]
+    )
+    wait_for(lambda: agent_responds(lab.domain(prepared_host, name)), BOOT_TIMEOUT, "the agent does not answer")
+    lab.exec(prepared_host, "sh", "-ec", ADD_USER, "ops")
+    ssh = tmp_path / "ssh"
+    ssh.write_text(f'#!/bin/sh\ncase "$*" in *"-l ops"*) exec {SSH} "$@" ;; esac\nexit 255\n')
+    ssh.chmod(0o700)
+    config = yaml.safe_load(examples("guests.md")[0])
+    config |= {"uri_template": f"qemu+ssh://{{user}}@{{host}}/system?command={ssh}", "addresses": ["agent"]}
+    files = {
+        "hosts.yml": {"kvm_hosts": {"hosts": {prepared_host: None}}},
+        "vms.kvm.yml": {**config, "timeout": BOOT_TIMEOUT},
+        "group_vars/kvm_hosts.yml": yaml.safe_load(examples("become.md")[0]),
+        "group_vars/kvm_guests.yml": {"ansible_user": "root", "ansible_ssh_extra_args": f"{NEW_GUESTS} -i {KEY}"},
+    }
+    (tmp_path / "INVENTORY/group_vars").mkdir(parents=True)
+    for file, content in files.items():
+        (tmp_path / "INVENTORY" / file).write_text(yaml.safe_dump(content))
+
+    def run(*command: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(
+            command, cwd=tmp_path, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+        )
+
+    (graph,) = commands("guests.md")
+    listed = run(*graph.split())
+    assert (f"|--{name}\n" in listed.stdout, listed.stderr) == (True, "")
+    login = run("ansible", "-i", "INVENTORY", name, "-m", "raw", "-a", "cat /sys/class/net/e*/address")
+    assert facts[name]["nics"][0]["mac"] in login.stdout.split(), login.stdout + login.stderr
 
 
 def test_unreachable_host_causes_warning(run_ansible: Run, prepared_host: str) -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
 import subprocess
 import tempfile
 from collections.abc import Iterator, Mapping
@@ -83,6 +84,12 @@ def _as_list(diff: Any) -> list[Any]:
 def play(playbook: str, variables: Mapping[str, Any], *options: str) -> Run:
     """Run a playbook of the collection on the lab hosts."""
     return run_playbook(f"kvmops.datacenter.{playbook}", variables, *options)
+
+
+def run_command(command: str, variables: Mapping[str, Any]) -> Run:
+    """Run a command of the manual, `ansible-playbook -i INVENTORY ...`, on the lab hosts."""
+    _program, _option, _inventory, playbook, *options = shlex.split(command)
+    return run_playbook(playbook, variables, *options)
 
 
 def run_playbook(playbook: str | Path, variables: Mapping[str, Any], *options: str, inventory: Path = INVENTORY) -> Run:

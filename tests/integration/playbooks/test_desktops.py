@@ -22,11 +22,11 @@ from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
 from tests.integration.support.vms import Vm
+from tools.pages import commands
 
 _PAGE = (ROOT / "docs" / "desktops.md").read_text()
-CREATE, ASSIGN, TAKE_BACK = (
-    shlex.split(command)
-    for command in re.findall(r"^    ansible-playbook -i INVENTORY kvmops\.datacenter\.(.*)$", _PAGE, re.MULTILINE)
+CREATE, ASSIGN, TAKE_BACK = map(
+    shlex.split, commands("desktops.md", "ansible-playbook -i INVENTORY kvmops.datacenter.")
 )
 _FOUND = re.search(r"^```yaml\n(.*?)^```", _PAGE, re.MULTILINE | re.DOTALL)
 assert _FOUND

@@ -16,6 +16,7 @@ import pytest
 from tests.integration.playbooks.running import ROOT, Run, play
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.lab import Lab
+from tools.pages import commands
 
 HOSTS = ("h1", "h2")
 PREFIX = "t-locks-"
@@ -128,7 +129,8 @@ def test_device_is_locked_across_hosts(lab: Lab, lun: str) -> None:
 
     assert lab.exec("h1", "pgrep", "-f", f"guest={vm}") == process, "the VM was restarted"
     assert start_error(lab, "h2", vm) == "", "the README says that a VM which was started before has no lock"
-    lab.exec("h1", "sh", "-ec", f"virsh managedsave {vm}; virsh start {vm}")
+    (save_and_start,) = commands("../roles/storage/README.md")
+    lab.exec("h1", "sh", "-ec", save_and_start.replace("web01", vm))
     assert "is locked" in start_error(lab, "h2", vm)
     assert is_open_elsewhere(lab, "h2", lun)
     lab.exec("h1", "virsh", "destroy", vm)

@@ -6,20 +6,20 @@
 from __future__ import annotations
 
 import os
-import re
 import shlex
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
-from tests.integration.playbooks.running import ROOT, Run, play
+from tests.integration.playbooks.running import Run, play
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.guests import run_in_guest
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
 from tests.integration.support.vms import Vm
+from tools.pages import commands
 
 HOST = "h1"
 # Numbers of VMs on the host that can be migrated: with a running guest, and paused without an operating system.
@@ -35,9 +35,9 @@ POOL = f"{PREFIX}-shared"
 HOOK = "/etc/libvirt/hooks/qemu.d/kvmops-maintenance"
 OPTIONS = {"kvm_migration_options": {"encryption": "none"}, "kvm_shutdown_timeout": "1", "kvm_force_shutdown": "yes"}
 
-_PAGE = (ROOT / "docs" / "maintenance.md").read_text()
-COMMANDS = re.findall(r"^    ansible-playbook -i INVENTORY kvmops\.datacenter\.(.*)$", _PAGE, re.MULTILINE)
-CHECK, EVACUATE, RETURN, SHUT_DOWN, MIGRATE, STOP, RESTART_HOST = COMMANDS
+CHECK, EVACUATE, RETURN, SHUT_DOWN, MIGRATE, STOP, RESTART_HOST = commands(
+    "maintenance.md", "ansible-playbook -i INVENTORY kvmops.datacenter."
+)
 
 
 def run(command: str, *options: str) -> Run:

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The inventory for one machine in docs/quickstart.md. tests/onboarding runs the demo."""
+"""The inventory for one machine. tests/onboarding runs the demo."""
 
 from __future__ import annotations
 

@@ -6,23 +6,22 @@
 from __future__ import annotations
 
 import os
-import re
 import shlex
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
-from tests.integration.playbooks.running import ROOT, Run, play
+from tests.integration.playbooks.running import Run, play
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import TINY, assert_success
 from tests.integration.support.guests import run_in_guest
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
 from tests.integration.support.vms import Vm
+from tools.pages import commands
 
-_PAGE = (ROOT / "docs" / "replacement.md").read_text()
-REPLACE, WITH_SURGE = re.findall(r"^    ansible-playbook -i INVENTORY kvmops\.datacenter\.(.*)$", _PAGE, re.MULTILINE)
+REPLACE, WITH_SURGE = commands("replacement.md", "ansible-playbook -i INVENTORY kvmops.datacenter.")
 # `make soak` replaces 9 VMs in batches of 3.
 IS_LONG = int(os.environ.get("KVMOPS_TEST_GUESTS", "1")) > 1
 COUNT, BATCH = (9, 3) if IS_LONG else (3, 1)

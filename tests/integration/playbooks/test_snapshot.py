@@ -5,23 +5,23 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
-from tests.integration.playbooks.running import ROOT, Run, play
+from tests.integration.playbooks.running import Run, play
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
+from tools.pages import commands
 
 VMS = {"web01": "h1", "db01": "h2"}
-_PAGE = (ROOT / "docs" / "snapshots.md").read_text()
-COMMANDS = re.findall(r"^    ansible-playbook -i INVENTORY kvmops\.datacenter\.snapshot(.*)$", _PAGE, re.MULTILINE)
-CREATE, REVERT, DELETE, LIST, SERIES = COMMANDS
+CREATE, REVERT, DELETE, LIST, SERIES = commands(
+    "snapshots.md", "ansible-playbook -i INVENTORY kvmops.datacenter.snapshot"
+)
 
 
 def run(command: str) -> Run:

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 from contextlib import ExitStack
 
@@ -15,10 +14,11 @@ from tests.integration.playbooks.running import play
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.marks import MarkedVm, memory_pool
-from tools.link import ROOT
+from tools.pages import commands
 
-_PAGE = (ROOT / "docs" / "never-deleted.md").read_text()
-LIST, RESTORE = map(shlex.split, re.findall(r"(?m)^    ansible-playbook -i INVENTORY \S+\.undelete(.*)$", _PAGE))
+LIST, RESTORE = map(
+    shlex.split, commands("never-deleted.md", "ansible-playbook -i INVENTORY kvmops.datacenter.undelete")
+)
 PREFIX = "t-undelete-"
 FLEET, LOCAL, SHARED, PATH = "shop", f"{PREFIX}local", f"{PREFIX}shared", "/srv/shared/t-undelete"
 DEFAULTS = {"memory": "32MiB", "nics": [], "template": f"{PREFIX}os", "remove_disks": True, "state": "running"}

@@ -24,9 +24,10 @@ from tests.integration.support.job_templates import JOB_TEMPLATES, survey_variab
 from tests.unit.awx.fake_awx import FakeAwx
 from tools.bootstrap import OLDEST_VENV
 from tools.link import ROOT
+from tools.pages import commands
 
 PAGE = (ROOT / "docs" / "awx.md").read_text()
-BUILD, CREATE, SETUP = re.findall(r"^    (ansible-.*)$", PAGE, re.MULTILINE)
+BUILD, CREATE, SETUP, EXPORT = commands("awx.md")
 SUPPORT = ROOT / "tests" / "integration" / "support"
 KEY = "text instead of a private key\n"
 # Two clusters without desktop pools.
@@ -112,7 +113,7 @@ def test_setup_requires_the_key(home: Path) -> None:
 def test_setup_creates_all_objects_once(awx: FakeAwx, home: Path) -> None:
     """Runs are slow, so the first one also covers the API of Automation Platform and the oldest ansible-core."""
     awx.prefix = "/api/controller/"
-    prefix = dict(re.findall(r"^    export (\w+)=(.*)$", PAGE, re.MULTILINE))
+    prefix = dict([EXPORT.removeprefix("export ").split("=")])
     # The collection awx.awx is not in the environment of the oldest ansible-core.
     collections = os.pathsep.join([os.environ["ANSIBLE_COLLECTIONS_PATH"], sysconfig.get_path("purelib")])
     assert KEY.strip() not in set_up(awx, home, f"{OLDEST_VENV}/bin/", ANSIBLE_COLLECTIONS_PATH=collections, **prefix)

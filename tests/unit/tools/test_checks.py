@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tools import check_repo, docs_check
+from tools import check_repo, docs_check, pages
 from tools.link import NAMESPACE, link_collection
 
 HEADER = "\n".join(f"{line} 2026" if line.endswith(") ") else line for line in check_repo.HEADER)
@@ -168,3 +168,41 @@ def test_no_link_for_a_checkout_in_a_collections_directory(tmp_path: Path) -> No
     root.mkdir(parents=True)
     assert link_collection(root) == tmp_path
     assert not (root / ".cache").exists()
+
+
+PAGE = """Run:
+
+    first --one   # comment
+
+1. Then:
+
+   ```sh
+   second \\
+     --two
+   ```
+
+```text
+output
+```
+"""
+
+
+@pytest.mark.parametrize(
+    ("page", "test", "untested"),
+    [
+        (PAGE, "", ["first --one", "second --two"]),
+        (PAGE, 'A, B = commands("a.md")\nrun(A, B)', []),
+        (PAGE, '(*ALL,) = map(split, commands("a.md"))\nrun(ALL)', []),
+        (PAGE, 'A, _ = commands("a.md")\nrun(A)', ["second --two"]),
+        (PAGE, 'A, B = commands("a.md")\nrun(B)', ["first --one"]),
+        (PAGE, '(A,) = commands("a.md")\nrun(A)', ["first --one", "second --two"]),
+        (PAGE, 'A, B = commands("other.md")\nrun(A, B)', ["first --one", "second --two"]),
+        ("    make test\n", "", []),
+        ("Run `ansible-doc kvm_vm` of `ansible-core`.", "", ["ansible-doc kvm_vm"]),
+    ],
+)
+def test_commands_without_a_test(tmp_path: Path, page: str, test: str, untested: list[str]) -> None:
+    write(tmp_path / "docs/a.md", page)
+    write(tmp_path / "tests/test_a.py", test)
+    problems = docs_check.command_problems(tmp_path / "docs/a.md", pages.tested_commands(tmp_path))
+    assert [problem.partition(":")[0] for problem in problems] == untested

@@ -96,7 +96,7 @@ def start(tmp_path: Path) -> Iterator[Start]:
         (("lab-up", "integration"), ["lab-up", "integration"], []),
         (("lint", "lab-up", "unit", "faults"), ["lab-up", "faults"], ["lint", "unit"]),
         (("lint", "lab-up", "benchmarks"), ["lint", "lab-up", "benchmarks"], []),
-        (EVERYTHING, list(EVERYTHING[3:]), ["lint", "sanity", "unit"]),
+        (EVERYTHING, list(EVERYTHING[4:]), ["lint", "sanity", "unit", "docs"]),
     ],
 )
 def test_stages_that_run_in_the_background(
