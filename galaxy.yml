@@ -26,7 +26,7 @@ issues: https://github.com/kvmops/kvmops.datacenter/issues
 build_ignore:
   - ".*"
   - __pycache__
-  - "*-requirements.txt"
+  - "[!m]*-requirements.txt"  # not those in meta
   - "*.pyc"
   - "*.tar.gz"
   - CONTRIBUTING.md

@@ -52,7 +52,7 @@ def copy_pages() -> None:
 
 
 def write_reference() -> None:
-    """Generate the pages of the modules, roles, and plugins."""
+    """Generate the pages of the modules, roles, and plugins, except the internal ones."""
     directory = SOURCE / "reference"
     directory.mkdir(mode=0o755)
     path = os.pathsep.join([str(VENV / "bin"), os.environ["PATH"]])
@@ -60,6 +60,13 @@ def write_reference() -> None:
     options = ["--use-current", "--squash-hierarchy", "--fail-on-error", "--dest-dir", str(directory)]
     config = ["--config-file", str(ROOT / "tools/sphinx/antsibull-docs.cfg")]
     run([str(VENV / "bin" / "antsibull-docs"), *config, "collection", *options, "kvmops.datacenter"], env=env)
+    # Its pages refer to labels in the documentation of Ansible, which a build without a network cannot resolve.
+    shutil.copy(ROOT / "tools/sphinx/ansible.md", directory)
+    for internal in directory.glob("_*.rst"):
+        internal.unlink()
+    index = directory / "index.rst"
+    listed = re.sub(r"^(\* :ansplugin:`| +)_.*\n", "", index.read_text(encoding="utf-8"), flags=re.MULTILINE)
+    index.write_text(listed, encoding="utf-8")
 
 
 def main() -> None:

@@ -57,6 +57,7 @@ def test_archive_has_only_the_collection(tmp_path: Path) -> None:
     directories = {"changelogs", "docs", "inventories", "meta", "playbooks", "plugins", "roles"}
     files = {"CHANGELOG.md", "FILES.json", "LICENSE", "MANIFEST.json", "README.md", "requirements.txt"}
     assert {path.name for path in root.iterdir()} == directories | files
+    assert {path.name for path in (root / "meta").iterdir()} == {path.name for path in (ROOT / "meta").iterdir()}
     assert not list(root.rglob("__pycache__"))
 
 

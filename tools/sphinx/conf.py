@@ -16,4 +16,6 @@ html_static_path = ["static"]
 html_css_files = ["site.css"]
 html_copy_source = False
 html_show_copyright = False
+# Browsers cannot fetch the summaries if the site is opened as files.
+html_show_search_summary = False
 html_use_index = False

@@ -62,8 +62,8 @@ argument_specs:
         description:
           - Number of VMs to restart at the same time, or a percentage such as C(25%), if a change requires a restart.
           - Each batch must be healthy before the next one. If a VM fails, the run stops.
-          - With C(0), there are no batches. Such changes wait for the next boot, except for VMs with C(apply) set to
-            C(restart). All of these are restarted without waiting for each other.
+          - With C(0), there are no batches. Such changes wait for the next boot, unless the VM has C(apply) set to
+            C(restart), or is a desktop without a user.
           - Inventory variable C(kvm_batch_size).
         type: str
         default: '0'

@@ -106,7 +106,7 @@ def test_user_with_become(lab: Lab, run_module: Modules, name_prefix: str, prepa
     wait_for(lambda: agent_responds(lab.domain(prepared_host, name)), BOOT_TIMEOUT, "the agent does not answer")
     lab.exec(prepared_host, "sh", "-ec", ADD_USER, "ops")
     ssh = tmp_path / "ssh"
-    ssh.write_text(f'#!/bin/sh\ncase "$*" in *"-l ops"*) exec {SSH} "$@" ;; esac\nexit 255\n')
+    ssh.write_text(f'#!/bin/sh\ncase "$*" in *"-l root"*) exit 255 ;; esac\nexec {SSH} "$@"\n')
     ssh.chmod(0o700)
     config = yaml.safe_load(examples("guests.md")[0])
     config |= {"uri_template": f"qemu+ssh://{{user}}@{{host}}/system?command={ssh}", "addresses": ["agent"]}

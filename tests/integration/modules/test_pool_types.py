@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""kvm_pool with the pool types that are possible on the lab hosts. docs/storage.md lists the others.
+"""kvm_pool with the pool types that are possible on the lab hosts. docs/testing.md lists the others.
 
 Disks are loop devices, which the lab hosts share with this machine. The iSCSI target runs in user space.
 """
