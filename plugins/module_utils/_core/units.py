@@ -8,13 +8,17 @@ from __future__ import annotations
 import re
 
 from .errors import ValidationError
+from .text import printable
 
 KIB = 1024
 MIB = 1024**2
 GIB = 1024**3
 TIB = 1024**4
 
-_POWERS = {"": 0, "B": 0, "KIB": 1, "MIB": 2, "GIB": 3, "TIB": 4, "PIB": 5}
+_POWERS = {
+    **dict.fromkeys(("", "B", "BYTE", "BYTES"), 0),
+    **{letter + ending: power for power, letter in enumerate("KMGTP", 1) for ending in ("", "I", "IB")},
+}
 _LIBVIRT_UNITS = {
     "b": 1,
     "bytes": 1,
@@ -31,19 +35,21 @@ _LIBVIRT_UNITS = {
     "t": 1024**4,
     "tib": 1024**4,
 }
-_SIZE = re.compile(r"(\d+(?:\.\d+)?)\s*([A-Za-z]*)")
+_SIZE = re.compile(r"([0-9]{1,30}|[0-9]{0,30}\.[0-9]{1,30})\s*([A-Za-z]{0,30})")
 _MAX_SIZE = 2**63 - 1
 
 
 def parse_size(value: str | int, option: str) -> int:
-    """Return a size such as "2GiB" in bytes. Raise ValidationError, which names `option`, for other values.
+    """Return a size such as "2GiB" or "2G" in bytes, rounded up. Raise ValidationError, which names `option`.
 
     Units are never guessed: 2048 could be MiB or GiB, and GB could be GiB. A disk that is too large cannot be shrunk.
     """
     text = str(value).strip()
     match = _SIZE.fullmatch(text)
     if not match:
-        raise ValidationError(f"{option} '{text}' is not a size; write a number with a unit, such as 512MiB or 4GiB.")
+        raise ValidationError(
+            f"{option} '{printable(text[:60])}' is not a size; write a number with a unit, such as 512MiB or 4GiB."
+        )
     number, unit = match.groups()
     if not unit and float(number):
         examples = " or ".join(f"{number}{likely_unit}" for likely_unit in _likely_units(float(number)))
@@ -51,12 +57,11 @@ def parse_size(value: str | int, option: str) -> int:
     if unit.upper() not in _POWERS:
         raise ValidationError(f"{option} '{text}' has no binary unit; {_advice(number, unit)}.")
     factor = 1024 ** _POWERS[unit.upper()]
-    size = float(number) * factor if "." in number else int(number) * factor
+    whole, _dot, decimals = number.partition(".")
+    size: int = -(-int(whole + decimals) * factor // 10 ** len(decimals))
     if not 0 < size <= _MAX_SIZE:
         raise ValidationError(f"{option} '{text}' is out of range; write a size above 0 and below 8EiB, such as 4GiB.")
-    if size != int(size):
-        raise ValidationError(f"{option} '{text}' is not a whole number of bytes; use a smaller unit.")
-    return int(size)
+    return size
 
 
 def _likely_units(number: float) -> tuple[str, str]:
@@ -65,7 +70,7 @@ def _likely_units(number: float) -> tuple[str, str]:
 
 
 def _advice(number: str, unit: str) -> str:
-    binary_units = {"K": "KiB", "KB": "KiB", "M": "MiB", "MB": "MiB", "G": "GiB", "GB": "GiB", "T": "TiB", "TB": "TiB"}
+    binary_units = {"KB": "KiB", "MB": "MiB", "GB": "GiB", "TB": "TiB"}
     suggestion = binary_units.get(unit.upper())
     return f"write {number}{suggestion} if you mean that" if suggestion else "use KiB, MiB, GiB or TiB"
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from ..._core.errors import ValidationError
 from ..._core.plan import Change, Plan
-from ..._core.units import MIB, format_size
+from ..._core.units import KIB, MIB, format_size
 from ..._storage.usage.changes import ResizeVolume
 from ..._storage.usage.formats import read_as
 from ..._storage.usage.pool_volumes import check_resize_support
@@ -27,6 +27,9 @@ from .plan_context import PlanContext
 from .spec import VmSpec
 
 DEFAULT_POOL = "default"
+
+# Default size of the extents of LVM.
+_EXTENT = 4 * MIB
 
 
 def default_pool(spec: VmSpec, config: Any, context: PlanContext) -> str:
@@ -213,14 +216,16 @@ def _growth(
     if volume is None or "size" not in disk.extra:
         return []
     size = disk.extra["size"]
+    # libvirt rounds the size of a file up to KiB, and LVM that of a volume up to its extents.
+    pool_type = context.pool_type(volume.pool)
+    if 0 <= volume.capacity - size < (_EXTENT if pool_type and pool_type.name == "logical" else KIB):
+        return []
     if size < volume.capacity:
         raise ValidationError(
             f"VM '{vm}': disk {disk.name} cannot shrink from {format_size(volume.capacity)} to {format_size(size)}, "
             "because this would destroy data; set its current size or a larger one."
         )
-    if size == volume.capacity:
-        return []
-    check_resize_support(f"VM '{vm}': disk {disk.name}", volume.pool, context.pool_type(volume.pool))
+    check_resize_support(f"VM '{vm}': disk {disk.name}", volume.pool, pool_type)
     _check_overcommit(vm, disk, volume.pool, size - volume.capacity, context)
     return [ResizeVolume(volume.pool, volume.name, volume.capacity, size, volume.format, running=running)]
 

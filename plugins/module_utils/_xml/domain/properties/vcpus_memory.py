@@ -11,7 +11,7 @@ from copy import deepcopy
 from typing import Any
 
 from ...._core.errors import ValidationError
-from ...._core.units import MIB, TIB, format_size
+from ...._core.units import MIB, TIB, format_size, parse_size
 from ...._core.wait import wait_for
 from ...field_types import Integer, Size
 from ...xml import Path
@@ -29,6 +29,9 @@ class MemorySize(Size):
 
     def normalize(self, value: Any) -> Any:
         size = super().normalize(value)
+        # libvirt starts a VM with whole MiB, so 1.1GiB would always differ from the running VM.
+        if "." in str(value) and parse_size(value, self.name) != size:
+            size = -(-size // MIB) * MIB
         if not _MIN_SIZE <= size <= _MAX_SIZE:
             bounds = f"{format_size(_MIN_SIZE)} to {format_size(_MAX_SIZE)}"
             raise ValidationError(f"{self.name} '{value}' is out of range; choose {bounds}.")

@@ -15,6 +15,10 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units impo
     libvirt_bytes,
     parse_size,
 )
+from hypothesis import example, given
+from hypothesis import strategies as st
+
+from tests.unit.plugins.module_utils.any_input import result_or_refusal
 
 VALID = [
     ("4GiB", 4 * GIB),
@@ -27,6 +31,14 @@ VALID = [
     ("2PiB", 2 * 1024 * 1024 * GIB),
     ("100B", 100),
     (" 20GiB ", 20 * GIB),
+    ("2G", 2 * GIB),
+    ("4096M", 4 * GIB),
+    ("1k", KIB),
+    ("2Gi", 2 * GIB),
+    (".5t", 512 * GIB),
+    ("512 bytes", 512),
+    ("1.1GiB", 1181116007),
+    ("1.0001KiB", 1025),
     ("8388607TiB", 8388607 * 1024 * GIB),
 ]
 
@@ -38,10 +50,7 @@ def test_parse_size(text: str, size: int) -> None:
 
 INVALID = [
     ("4GB", "no binary unit; write 4GiB if you mean that."),
-    ("4G", "write 4GiB if you mean that."),
-    ("500M", "write 500MiB if you mean that."),
     ("500mb", "write 500MiB if you mean that."),
-    ("1k", "write 1KiB if you mean that."),
     ("4 giga", "no binary unit; use KiB, MiB, GiB or TiB."),
     ("1EiB", "no binary unit"),
     ("four", "is not a size; write a number with a unit"),
@@ -57,7 +66,6 @@ INVALID = [
     ("0GiB", "is out of range"),
     ("8388608TiB", "is out of range"),
     ("999999999PiB", "is out of range"),
-    ("1.0001KiB", "is not a whole number of bytes"),
     (True, "is not a size"),
 ]
 
@@ -70,6 +78,13 @@ def test_message_for_an_invalid_size(value: str | int, problem: str) -> None:
     assert problem in message
     assert message.startswith(f"memory of web01 '{str(value).strip()}' ")
     assert message.endswith(".")
+
+
+@given(st.builds(str.__add__, st.text("0123456789.,- ²٣", max_size=40), st.text("kKMGTPEiB \0", max_size=3)))
+@example("9" * 5000 + "G")
+def test_any_text_is_a_size_or_is_refused(text: str) -> None:
+    size = result_or_refusal(parse_size, text, "size")
+    assert size is None or parse_size(format_size(size), "size") == size
 
 
 FORMATTED = [
