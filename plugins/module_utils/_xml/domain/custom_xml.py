@@ -11,6 +11,7 @@ no longer in extra_xml. Networks use extra_xml in the same way.
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from copy import deepcopy
 from typing import Any
@@ -19,30 +20,42 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.libs import etree
 from ..._core.options import option
-from ..._core.text import check_xml_text
 from ..fields import PropertyChange
-from ..xml import insert_after_siblings, parse_xml, remove_element
-from ..xml_compare import canonical, differences, elements
+from ..xml import insert_after_siblings, remove_element
+from ..xml_compare import canonical, differences
 from .live_methods import REQUIRES_RESTART
 from .metadata import VmMetadata, edit_metadata, read_metadata
+from .qemu_arguments import missing_arguments
+from .xml_fragments import (
+    PREFIXES,
+    XML_DECLARATION,
+    checked_text,
+    count_elements,
+    matching_children,
+    parse_fragment,
+    remove_matches,
+)
+from .xml_transform import parse_stylesheet, transformed
 
-_PREFIXES = {
-    "qemu": "http://libvirt.org/schemas/domain/qemu/1.0",
-    "dnsmasq": "http://libvirt.org/schemas/network/dnsmasq/1.0",
-}
-_XSL = "{http://www.w3.org/1999/XSL/Transform}"
-_XML_DECLARATION = re.compile(r"\s*<\?xml[^>]*\?>")
+_ARGUMENT = f"{{{PREFIXES['qemu']}}}arg"
+# libvirt joins several of these into one element.
+_JOINED_TAGS = (f"{{{PREFIXES['qemu']}}}commandline", f"{{{PREFIXES['dnsmasq']}}}options")
+_MAX_ENTRIES = 256
+_MAX_TOTAL_ELEMENTS = 10_000
 # Custom XML cannot change the identity and the metadata of a VM.
 _PROTECTED_TAGS = ("name", "uuid", "metadata")
 # Field of the metadata that lists the added elements.
 EXTRA_XML_FIELD = "extra_xml"
 
+# An XPath expression and the element that is added there.
+Entry = tuple[str, str]
+
 EXTRA_XML: dict[str, Any] = option(
     "Changes to the domain XML of libvirt for which there is no option. They are applied after all other options and "
     "before O(xml_transform).\n"
     "An element is added unless an element with the same name and all listed attributes, text, and child elements "
-    "already exists. Elements that an earlier run added are removed when they are no longer listed. Attributes keep "
-    "their value when their entry is removed.\n"
+    "already exists. An entry that is listed twice adds two elements. Elements that an earlier run added are removed "
+    "when they are no longer listed. Attributes keep their value when their entry is removed.\n"
     "libvirt drops elements that it does not support and rewrites some others. If it did not keep an added element as "
     "written, the next run fails.\n"
     "A running VM applies these changes at its next boot. Do not use this option for secrets, because plans, diffs, "
@@ -90,12 +103,12 @@ class XmlPatch:
     @classmethod
     def from_params(cls, params: Mapping[str, Any]) -> XmlPatch:
         """Create a patch from an entry of the option. Raise ValidationError if the entry is invalid."""
-        texts = {key: check_xml_text("extra_xml", value) for key, value in params.items() if value is not None}
+        texts = {key: checked_text("extra_xml", value) for key, value in params.items() if value is not None}
         patch = cls(
             texts["xpath"],
             texts.get("attribute", ""),
             texts.get("value"),
-            texts.get("xml", "").strip(),
+            XML_DECLARATION.sub("", texts.get("xml", "")).strip(),
             texts.get("state", "present") == "present",
         )
         patch.check()
@@ -110,7 +123,7 @@ class XmlPatch:
             parse_fragment(self.xml)
         elif self.present and self.value is None:
             raise ValidationError(f"{label}: 'value' is required for attribute {self.attribute}.")
-        elif not re.fullmatch(r"[A-Za-z_][\w.-]*", self.attribute):
+        elif not re.fullmatch(r"[A-Za-z_][\w.-]*", self.attribute, re.ASCII):
             raise ValidationError(f"{label}: '{self.attribute[:60]}' is not a valid attribute name.")
 
     def select(self, domain: Any) -> list[Any]:
@@ -121,7 +134,7 @@ class XmlPatch:
         """
         label = f"{_label(domain)}: extra_xml at {self.xpath}"
         try:
-            nodes = etree.XPath(self.xpath, namespaces=_PREFIXES)(domain)
+            nodes = etree.XPath(self.xpath, namespaces=PREFIXES)(domain)
         except etree.XPathError as error:
             raise ValidationError(f"{label}: the XPath expression is invalid ({error}).") from error
         if not isinstance(nodes, list) or not all(isinstance(getattr(node, "tag", None), str) for node in nodes):
@@ -137,8 +150,16 @@ class XmlPatch:
     def _adds_protected(self, parent: Any) -> bool:
         return bool(self.xml) and parent.getparent() is None and parse_fragment(self.xml).tag in _PROTECTED_TAGS
 
-    def apply(self, domain: Any) -> bool:
-        """Apply the patch to the domain XML. Return True if an element was added."""
+    @property
+    def added_tag(self) -> str:
+        """Return the tag of the element that the patch adds, or an empty string."""
+        return str(parse_fragment(self.xml).tag) if self.present and self.xml else ""
+
+    def apply(self, domain: Any, listed: Counter[Any]) -> bool:
+        """Apply the patch to the domain XML. Return True if an element was added.
+
+        `listed` counts how often the patches so far have requested each element in each parent.
+        """
         selected = self.select(domain)
         if not self.xml:
             for node in selected:
@@ -146,10 +167,13 @@ class XmlPatch:
             return False
         if not self.present:
             for node in selected:
-                _remove_matches(node, self.xml, every=True)
+                remove_matches(node, self.xml, every=True)
             return False
-        added = [_add_missing(node, self.xml) for node in selected]
-        return any(added)
+        fragment = canonical(parse_fragment(self.xml))
+        listed.update((node, fragment) for node in selected)
+        parents = [node for node in selected if len(matching_children(node, self.xml)) < listed[node, fragment]]
+        _add(domain, parents, self.xml)
+        return bool(parents)
 
     def _edit_attribute(self, node: Any) -> None:
         if self.present:
@@ -168,57 +192,47 @@ def _is_protected(node: Any) -> bool:
     return len(ancestry) > 1 and ancestry[-2].tag in _PROTECTED_TAGS
 
 
-def parse_fragment(text: str) -> Any:
-    """Parse XML text with exactly one element. Raise ValidationError for anything else."""
-    namespaces = " ".join(f'xmlns:{prefix}="{uri}"' for prefix, uri in _PREFIXES.items())
-    try:
-        outer = parse_xml(f"<outer {namespaces}>{text}</outer>")
-    except etree.XMLSyntaxError as error:
-        raise ValidationError(f"extra_xml: '{text[:60]}' is not valid XML ({error.msg}).") from error
-    inner = elements(outer)
-    if len(inner) != 1 or (outer.text or "").strip() or (inner[0].tail or "").strip():
+def _add(domain: Any, parents: Sequence[Any], xml: str) -> None:
+    if parents and count_elements(domain) + len(parents) * count_elements(parse_fragment(xml)) > _MAX_TOTAL_ELEMENTS:
         raise ValidationError(
-            f"extra_xml: '{text[:60]}' is not a single XML element; write one entry for each element."
+            f"{_label(domain)}: extra_xml results in more than {_MAX_TOTAL_ELEMENTS} elements; select fewer elements "
+            "with xpath."
         )
-    return inner[0]
+    for parent in parents:
+        fragment = parse_fragment(xml)
+        fragment.tail = None
+        insert_after_siblings(parent, fragment)
 
 
-def contains(node: Any, fragment: Any) -> bool:
-    """Return True if an element has the name and all attributes, text, and child elements of a fragment."""
-    text = (fragment.text or "").strip()
-    if node.tag != fragment.tag or (text and text != (node.text or "").strip()):
-        return False
-    if any(node.get(key) != value for key, value in fragment.attrib.items()):
-        return False
-    return _contains_all(elements(node), elements(fragment))
+def _add_arguments(domain: Any, patches: Sequence[XmlPatch], recorded: Counter[Entry]) -> None:
+    """Add the arguments of QEMU with one XPath expression. If one is missing, those of earlier runs are added again."""
+    xpath, listed = patches[0].xpath, [parse_fragment(patch.xml).get("value", "") for patch in patches]
+
+    def missing(parent: Any) -> list[int]:
+        return missing_arguments([node.get("value", "") for node in parent.iterchildren(_ARGUMENT)], listed)
+
+    for parent in filter(missing, patches[0].select(domain)):
+        for patch in patches:
+            if recorded[xpath, patch.xml]:
+                recorded[xpath, patch.xml] -= 1
+                remove_matches(parent, patch.xml, every=False)
+        for index in missing(parent):
+            _add(domain, [parent], patches[index].xml)
+            recorded[xpath, patches[index].xml] += 1
 
 
-def _contains_all(nodes: Sequence[Any], fragments: Sequence[Any]) -> bool:
-    """Return True if each fragment matches a different element."""
-    if not fragments:
-        return True
-    matches = (node for node in nodes if contains(node, fragments[0]))
-    return any(_contains_all([other for other in nodes if other is not node], fragments[1:]) for node in matches)
-
-
-def _matches(parent: Any, xml: str) -> list[Any]:
-    fragment = parse_fragment(xml)
-    return [child for child in elements(parent) if contains(child, fragment)]
-
-
-def _add_missing(parent: Any, xml: str) -> bool:
-    if _matches(parent, xml):
-        return False
-    fragment = parse_fragment(xml)
-    fragment.tail = None
-    insert_after_siblings(parent, fragment)
-    return True
-
-
-def _remove_matches(parent: Any, xml: str, every: bool) -> None:
-    """Remove the last child element that matches, or every one."""
-    for child in _matches(parent, xml)[0 if every else -1 :]:
-        remove_element(child)
+def _joined(patches: Sequence[XmlPatch]) -> list[XmlPatch]:
+    """Join entries that libvirt would join, if one of them is repeated. Otherwise, the repetition would be lost."""
+    result = list(patches)
+    for tag in _JOINED_TAGS:
+        parts = [patch for patch in result if patch.added_tag == tag]
+        if len(set(parts)) < len(parts):
+            whole, *others = (parse_fragment(patch.xml) for patch in parts)
+            whole.extend([child for other in others for child in other])
+            first = result.index(parts[0])
+            result = [patch for patch in result if patch not in parts]
+            result.insert(first, XmlPatch(parts[0].xpath, xml=etree.tostring(whole, encoding="unicode")))
+    return result
 
 
 @dataclass(frozen=True)
@@ -234,7 +248,9 @@ class CustomXml:
         entries, transform = params.get("extra_xml"), params.get("xml_transform") or ""
         if transform:
             parse_stylesheet(transform)
-        patches = None if entries is None else tuple(XmlPatch.from_params(entry) for entry in entries)
+        if len(entries or ()) > _MAX_ENTRIES:
+            raise ValidationError(f"extra_xml has more than {_MAX_ENTRIES} entries; use xml_transform instead.")
+        patches = None if entries is None else tuple(_joined([XmlPatch.from_params(entry) for entry in entries]))
         return cls(patches, transform) if transform or patches is not None else None
 
     def edit(self, domain: Any) -> list[PropertyChange]:
@@ -255,27 +271,39 @@ class CustomXml:
         Otherwise every run would add it again.
         """
         command = "net-dumpxml" if domain.tag == "network" else "dumpxml"
-        for xpath, xml in self._recorded(domain)[0]:
+        for (xpath, xml), count in self._recorded(domain)[0].items():
             parents = XmlPatch(xpath, xml=xml, present=False).select(domain)
-            if parents and not any(_matches(parent, xml) for parent in parents):
+            if parents and not any(len(matching_children(parent, xml)) >= count for parent in parents):
                 raise ValidationError(
                     f"{_label(domain)}: extra_xml at {xpath}: libvirt dropped or rewrote the element "
                     f"that an earlier run added; write it as in 'virsh {command}', or remove the entry for one run: "
                     f"{xml[:60]}"
                 )
 
-    def _recorded(self, domain: Any) -> tuple[list[tuple[str, str]], list[tuple[str, str]]]:
+    def _recorded(self, domain: Any) -> tuple[Counter[Entry], Counter[Entry]]:
         """Return the elements that earlier runs added: those that are still listed, and those that are not."""
-        listed = {(patch.xpath, patch.xml) for patch in self.patches or () if patch.xml and patch.present}
-        recorded = [(entry["xpath"], entry["xml"]) for entry in read_metadata(domain).get(EXTRA_XML_FIELD) or ()]
-        return [entry for entry in recorded if entry in listed], [entry for entry in recorded if entry not in listed]
+        listed = Counter((patch.xpath, patch.xml) for patch in self.patches or () if patch.xml and patch.present)
+        entries = read_metadata(domain).get(EXTRA_XML_FIELD) or ()
+        recorded = Counter({(entry["xpath"], entry["xml"]): entry.get("count") or 1 for entry in entries})
+        return recorded & listed, recorded - listed
 
     def _apply_patches(self, domain: Any) -> list[PropertyChange]:
         """Remove the elements that are no longer listed, apply the patches, and record the added elements."""
         kept, obsolete = self._recorded(domain)
-        edits = [edit for entry in obsolete for edit in _remove_obsolete(domain, *entry)]
-        added = [(patch.xpath, patch.xml) for patch in self.patches or () if patch.apply(domain)]
-        recorded = [{"xpath": xpath, "xml": xml} for xpath, xml in dict.fromkeys([*kept, *added])]
+        edits = [edit for entry in obsolete.elements() for edit in _remove_obsolete(domain, *entry)]
+        listed: Counter[Any] = Counter()
+        arguments = [patch for patch in self.patches or () if patch.added_tag == _ARGUMENT]
+        for patch in self.patches or ():
+            group = [other for other in arguments if other.xpath == patch.xpath]
+            if patch not in group:
+                kept[patch.xpath, patch.xml] += patch.apply(domain, listed)
+            elif patch is group[0]:
+                _add_arguments(domain, group, kept)
+        recorded = [
+            {"xpath": xpath, "xml": xml, "count": count if count > 1 else None}
+            for (xpath, xml), count in kept.items()
+            if count
+        ]
         edit_metadata(domain, {EXTRA_XML_FIELD: recorded or None})
         return edits
 
@@ -283,60 +311,10 @@ class CustomXml:
 def _remove_obsolete(domain: Any, xpath: str, xml: str) -> list[PropertyChange]:
     """Remove an element that is no longer listed. If it is already gone, return the change of the metadata instead."""
     parents = XmlPatch(xpath, xml=xml, present=False).select(domain)
-    exists = any(_matches(parent, xml) for parent in parents)
+    exists = any(matching_children(parent, xml) for parent in parents)
     for parent in parents:
-        _remove_matches(parent, xml, every=False)
+        remove_matches(parent, xml, every=False)
     return [] if exists else [PropertyChange(f"extra_xml at {xpath}", xml, None, verb="stop tracking")]
-
-
-def parse_stylesheet(text: str) -> Any:
-    """Return an XSLT stylesheet without access to files or the network. Raise ValidationError if it is invalid."""
-    try:
-        tree = parse_xml(_XML_DECLARATION.sub("", text, count=1).strip())
-    except (etree.XMLSyntaxError, ValueError) as error:
-        raise ValidationError(f"xml_transform: not valid XML ({error}).") from error
-    if any(node.tag in (f"{_XSL}import", f"{_XSL}include") for node in tree.iter("*")):
-        raise ValidationError("xml_transform: xsl:import and xsl:include are not supported; use a single stylesheet.")
-    try:
-        return etree.XSLT(tree, access_control=etree.XSLTAccessControl.DENY_ALL)
-    except etree.XSLTParseError as error:
-        raise ValidationError(f"xml_transform: not a valid XSLT stylesheet ({error}).") from error
-
-
-def transformed(domain: Any, text: str) -> Any:
-    """Return the domain XML as transformed by a stylesheet.
-
-    Raise ValidationError if the stylesheet changes the identity or metadata of the VM, or is not idempotent.
-    """
-    vm = domain.findtext("name")
-    result = _transform(vm, domain, text)
-    if [canonical(node) for node in _identity(result)] != [canonical(node) for node in _identity(domain)]:
-        raise ValidationError(
-            f"VM '{vm}': xml_transform must not change the name, the UUID, or the metadata of the VM; copy them "
-            "unchanged."
-        )
-    if canonical(_transform(vm, result, text)) != canonical(result):
-        raise ValidationError(
-            f"VM '{vm}': xml_transform is not idempotent, so every run would change the VM; it must not change its own "
-            "result."
-        )
-    return result
-
-
-def _transform(vm: str, domain: Any, text: str) -> Any:
-    try:
-        result = parse_stylesheet(text)(deepcopy(domain)).getroot()
-    except etree.XSLTApplyError as error:
-        raise ValidationError(f"VM '{vm}': xml_transform failed ({error}); correct the stylesheet.") from error
-    if result is None or result.tag != domain.tag:
-        raise ValidationError(
-            f"VM '{vm}': xml_transform must return a domain element; copy everything that it does not change."
-        )
-    return result
-
-
-def _identity(domain: Any) -> list[Any]:
-    return [node for path in ("name", "uuid", f"metadata/{VmMetadata.tag}") for node in domain.iterfind(path)]
 
 
 def _without_metadata(domain: Any) -> Any:

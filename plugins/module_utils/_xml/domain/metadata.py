@@ -35,6 +35,8 @@ class ExtraXmlEntry(Element):
     tag = _q("part")
     xpath = Text("./@xpath")
     xml = Text(".")
+    # Only set if the element was added more than once.
+    count = Integer("./@count")
 
 
 class JournalEntry(Element):
