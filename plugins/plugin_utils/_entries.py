@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Callable
 
 from ..module_utils._core.arguments import argument_errors
+from ..module_utils._core.as_typed import as_typed
 from ..module_utils._core.errors import ValidationError
 from ..module_utils._xml.domain.argument_spec import member_arguments, template_arguments
 from ._entry_options import OPTIONS
@@ -80,7 +81,7 @@ def entry_errors(entry_type: str, entries: Any) -> list[str]:
     label, options = _ENTRY_TYPES[entry_type]
     spec = options()
     if isinstance(entries, Mapping):
-        return [f"{label} defaults: {error}" for error in argument_errors(spec, entries)]
+        return [f"{label} defaults: {error}" for error in _option_errors(spec, entries)]
     if not isinstance(entries, Sequence) or isinstance(entries, str):
         return [f"{label} entries must be a list, each entry with a name."]
     return [error for position, entry in enumerate(entries, 1) for error in _errors(label, spec, position, entry)]
@@ -89,7 +90,41 @@ def entry_errors(entry_type: str, entries: Any) -> list[str]:
 def _errors(label: str, spec: Options, position: int, entry: Any) -> list[str]:
     if not isinstance(entry, Mapping) or not entry.get("name"):
         return [f"{label} entry {position} has no name; set 'name'."]
-    return [f"{label} '{entry['name']}': {error}" for error in argument_errors(spec, entry)]
+    return [f"{label} '{entry['name']}': {error}" for error in _option_errors(spec, entry)]
+
+
+def _option_errors(spec: Options, entry: Options) -> list[str]:
+    return argument_errors(spec, as_typed(spec, entry)[0])
+
+
+def with_known_choices(entry_type: str, entries: Sequence[Any]) -> list[Any]:
+    """Return valid entries with choices in the case of the module, such as `absent` for `Absent`."""
+    spec = _ENTRY_TYPES[entry_type][1]()
+    return [as_typed(spec, entry)[0] for entry in entries]
+
+
+def read_entries(entry_type: str, entries: Any) -> Any:
+    """Return entries as `as_typed` reads them. Raise ValidationError if one is invalid."""
+    label, options = _ENTRY_TYPES[entry_type]
+    spec = options()
+
+    def read(entry: Any, name: str) -> Any:
+        typed, errors = as_typed(spec, entry)
+        if errors:
+            raise ValidationError(" ".join(f"{label} {name}: {error}" for error in errors))
+        return typed
+
+    if isinstance(entries, list):
+        entries = [read(entry, _name(position, entry)) for position, entry in enumerate(entries, 1)]
+    elif isinstance(entries, Mapping):
+        entries = read(entries, "defaults")
+    check_entries(entry_type, entries)
+    return entries
+
+
+def _name(position: int, entry: Any) -> str:
+    name = entry.get("name") if isinstance(entry, Mapping) else None
+    return f"'{name}'" if isinstance(name, str) else f"entry {position}"
 
 
 def check_entries(entry_type: str, entries: Any) -> None:

@@ -111,7 +111,7 @@ def _value_errors(option: Mapping[str, Any], value: Any, label: str) -> Iterator
     convert, expected, example = _TYPES[option_type]
     try:
         value = convert(value)
-    except (TypeError, ValueError):
+    except (TypeError, ValueError, OverflowError, RecursionError, MemoryError):
         yield f"{label}{_quoted(option, value)} is not {expected}; {example}."
         return
     if option_type == "list":

@@ -86,12 +86,17 @@ def _current_value(option: Mapping[str, Any], value: Any, warn: Warn, path: str)
     if "options" in option and isinstance(value, list):
         return [_current_value(option, entry, warn, path) for entry in value]
     if option.get("type") == "str" and isinstance(value, (str, int, float)) and _NUMBER.fullmatch(str(value).strip()):
-        for unit, paths in _SIZES.items():
-            if re.fullmatch(f"{_OBJECTS}({paths})", path):
-                size = f"{str(value).strip()}{unit}"
-                warn(f"Option '{path}': a size without a unit is deprecated, and {unit} was assumed; write {size}.")
-                return size
+        unit = assumed_unit(path)
+        if unit:
+            size = f"{str(value).strip()}{unit}"
+            warn(f"Option '{path}': a size without a unit is deprecated, and {unit} was assumed; write {size}.")
+            return size
     return value
+
+
+def assumed_unit(path: str) -> str | None:
+    """Return the unit of a number without a unit in an option such as disks.size, or None."""
+    return next((unit for unit, paths in _SIZES.items() if re.fullmatch(f"{_OBJECTS}({paths})", path)), None)
 
 
 def with_observed(result: Mapping[str, Any]) -> dict[str, Any]:

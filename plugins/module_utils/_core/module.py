@@ -13,6 +13,7 @@ from typing import Any, Callable
 from ansible.module_utils.basic import AnsibleModule, env_fallback
 
 from .arguments import argument_error
+from .as_typed import as_typed
 from .deprecated import current_arguments
 from .errors import KvmError, ValidationError
 from .no_log import has_secret_documents, redacted, secret_values
@@ -49,9 +50,10 @@ class KvmModule(AnsibleModule):
     def _load_params(self) -> None:
         """Replace deprecated arguments, and check the others as the user wrote them. Ansible converts them later."""
         super()._load_params()
-        self.params = current_arguments(self.argument_spec, self.params, self._deprecations.append)
+        typed, errors = as_typed(self.argument_spec, self.params)
+        self.params = current_arguments(self.argument_spec, typed, self._deprecations.append)
         arguments = {name: value for name, value in self.params.items() if not name.startswith("_ansible_")}
-        self._error = argument_error(self.argument_spec, arguments)
+        self._error = errors[0] if errors else argument_error(self.argument_spec, arguments)
 
     def fail_json(self, msg: str, **more: Any) -> None:
         """Fail without returning invalid arguments, because a misspelled option may contain a secret."""

@@ -7,12 +7,16 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Mapping
 from typing import Any
 
 from .errors import ValidationError
 
 # Characters that are not allowed in XML 1.0. lxml raises a ValueError for them that does not name the option.
 _NOT_XML = "[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]"
+
+MAX_DEPTH = 64
+_MAX_DOCUMENT_MIB = 16
 
 # Replaces secrets in plans, diffs, and results.
 HIDDEN = "(hidden)"
@@ -42,3 +46,28 @@ def check_xml_text(option: str, value: Any) -> str:
 def to_json(value: Any) -> str:
     """Return a value as JSON with sorted keys, so that equal values result in equal text."""
     return json.dumps(value, indent=2, sort_keys=True) + "\n"
+
+
+def to_yaml(value: Any) -> str:
+    """Return JSON that is also YAML. YAML does not join the two escapes of a character above U+FFFF."""
+    escapes = r"(\\\\)|\\ud[89ab]..\\ud[c-f].."
+    return re.sub(escapes, lambda match: match[1] or json.loads(f'"{match[0]}"'), to_json(value))
+
+
+def check_document(label: str, document: Any) -> None:
+    """Raise ValidationError if a value is not a dictionary or text, or exceeds a limit. The message omits the value."""
+    if not isinstance(document, (Mapping, str)):
+        raise ValidationError(f"{label} is neither a dictionary nor text; set one of them.")
+    level: list[Any] = [document]
+    for _depth in range(MAX_DEPTH):
+        lists = (item.values() if isinstance(item, Mapping) else item for item in level if not isinstance(item, str))
+        level = [item for items in lists for item in items if isinstance(item, (Mapping, list, tuple))]
+    if level:
+        raise ValidationError(f"{label} has more than {MAX_DEPTH} levels; nest it less deeply.")
+    try:
+        text = document if isinstance(document, str) else json.dumps(document, ensure_ascii=False, sort_keys=True)
+        size = len(text.encode())
+    except (TypeError, ValueError) as error:
+        raise ValidationError(f"{label} contains binary data; use text in UTF-8 that is not compressed.") from error
+    if size > _MAX_DOCUMENT_MIB * 1024**2:
+        raise ValidationError(f"{label} is larger than {_MAX_DOCUMENT_MIB} MiB; let the guest download large files.")

@@ -1,0 +1,137 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find the text from which YAML has read a number or a boolean, for module_utils/_core/as_typed.py.
+
+ansible-core 2.19 and newer record the file and the position of each number. For booleans, for files that are not YAML,
+and with ansible-core 2.18, the files are searched for the spellings of the value.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import cache, cached_property, lru_cache, partial
+from typing import Any, Callable
+
+import yaml
+from ansible import context
+from ansible.errors import AnsibleError
+
+from ..module_utils._core.as_typed import VALUE
+
+_ORIGIN: Any = None
+with suppress(ImportError):
+    from ansible._internal._datatag._tags import Origin
+
+    _ORIGIN = Origin
+
+_WORD = r"(?:[-+.]?\d[\w.:+-]*|(?i:yes|no|true|false|on|off))(?![^\s,\]}])"
+# A comment, or an unquoted word with its key and its anchor.
+_SCALAR = re.compile(
+    rf"(?<!\S)#.*|(?<![\w-])(?:(?P<key>[\w-]+)[\"']?(?:: *|=)|(?<![^\s,\[]))(?P<value>(?:&\S+ +)?(?P<text>{_WORD}))"
+)
+_COMMAND_LINE = "-e"
+
+
+class _File:
+    """The numbers and booleans in a file."""
+
+    def __init__(self, content: str) -> None:
+        self.at: dict[tuple[int, int], str] = {}
+        # By key and value. The key None has the spellings of a value under all keys.
+        self.spellings: dict[tuple[str | None, str], set[str]] = defaultdict(set)
+        for number, line in enumerate(content.splitlines(), 1):
+            for match in _SCALAR.finditer(line):
+                if match["text"]:
+                    self.at[number, match.start("value") + 1] = match["text"]
+                    for key in (None, match["key"]):
+                        self.spellings[key, _value_of(match["text"])].add(match["text"])
+
+
+# The hosts of a play share most files.
+_parsed = lru_cache(maxsize=256)(_File)
+
+
+@cache
+def _value_of(text: str) -> str:
+    """Return what YAML reads from a word, converted to text again."""
+    try:
+        return str(yaml.safe_load(text))
+    except (yaml.YAMLError, ValueError):
+        return text
+
+
+def _with_text(value: Any, key: Any, find: Callable[[float, Any], set[str]]) -> Any:
+    if isinstance(value, Mapping):
+        return {name: _with_text(item, name, find) for name, item in value.items()}
+    if isinstance(value, list):
+        return [_with_text(item, None, find) for item in value]
+    texts = find(value, key) if isinstance(value, (int, float)) else set()
+    return {VALUE: value, "text": texts.pop() if len(texts) == 1 else None} if texts else value
+
+
+def _search(files: Sequence[_File], value: float, key: Any) -> set[str]:
+    """Return the texts in some files that a value may have been read from."""
+    named, anywhere = (
+        {text for file in files for text in file.spellings.get((name, str(value)), ())} for name in (key or "", None)
+    )
+    if named or isinstance(value, bool):
+        return named
+    # A spelling under another key is a reason for doubt, but no proof.
+    return anywhere and {*anywhere, str(value)}
+
+
+def with_text_from(content: str, value: Any) -> Any:
+    """Return a copy of values that were read from a YAML document, in which numbers and booleans have their text."""
+    return _with_text(value, None, partial(_search, [_parsed(content)]))
+
+
+class TypedText:
+    """Adds their text to the values of a task. `variables` are those of a host, not yet templated."""
+
+    def __init__(self, loader: Any, variables: Mapping[str, Any]) -> None:
+        self._loader, self._variables = loader, variables
+        self._files: dict[str, _File] = {}
+
+    def added_to(self, value: Any) -> Any:
+        """Return a copy of nested values, in which numbers and booleans have their text if it can be found."""
+        return _with_text(value, None, self._texts)
+
+    def _texts(self, value: float, key: Any) -> set[str]:
+        if not _ORIGIN:
+            return _search([self._file(path) for path in self._paths], value, key)
+        origin = _ORIGIN.get_tag(key if isinstance(value, bool) else value)
+        if not origin:
+            return set()
+        file = self._file(origin.path or _COMMAND_LINE)
+        exact = file.at.get((origin.line_num, origin.col_num)) if origin.path else None
+        return {exact} if exact and _value_of(exact) == str(value) else _search([file], value, key)
+
+    def _file(self, path: str) -> _File:
+        if path not in self._files:
+            self._files[path] = _parsed(self._content(path))
+        return self._files[path]
+
+    def _content(self, path: str) -> str:
+        if path == _COMMAND_LINE:
+            return "\n".join(context.CLIARGS.get("extra_vars") or ())
+        # Pipes cannot be read again.
+        if os.path.isfile(path):
+            with suppress(AnsibleError):
+                return str(self._loader._get_file_contents(path)[0].decode("utf-8-sig", "replace"))
+        return ""
+
+    @cached_property
+    def _paths(self) -> list[str]:
+        """Return the files of the playbook and of the variables, for ansible-core 2.18."""
+        inventories = self._variables.get("ansible_inventory_sources") or ()
+        return list({_COMMAND_LINE, *self._loader._FILE_CACHE, *inventories, *_files_of(self._variables)})
+
+
+def _files_of(variables: Mapping[str, Any]) -> Iterator[str]:
+    for pair in variables.items():
+        yield from filter(None, (getattr(item, "ansible_pos", (None,))[0] for item in pair))
