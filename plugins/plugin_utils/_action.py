@@ -10,6 +10,7 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 from . import _summary
+from ._typed_text import TypedText
 
 Result = dict[str, Any]
 
@@ -37,3 +38,9 @@ class ModuleAction(ActionBase):
         """Return the result of the module. Subclasses add the part of the control node."""
         result: Result = self._execute_module(task_vars=task_vars, wrap_async=self._task.async_val)
         return result
+
+    def _execute_module(self, module_name: Any = None, module_args: Any = None, *more: Any, **named: Any) -> Any:
+        """Run a module, and send it the text of numbers and booleans."""
+        arguments = self._task.args if module_args is None else module_args
+        typed = TypedText(self._loader, named.get("task_vars") or {}).added_to(arguments)
+        return super()._execute_module(module_name, typed, *more, **named)

@@ -54,7 +54,8 @@ class Play:
     def settings(self, host: str, module: ModuleType) -> Settings:
         """Return the variables of the role of a planner on a host."""
         entry_point = getattr(module, "ENTRY_POINT", "main")
-        return Settings(self._templar, self.variables(host), role_of(module), entry_point, self._memory)
+        variables, loader = self.variables(host), self._task.get_loader()
+        return Settings(self._templar, variables, role_of(module), entry_point, self._memory, loader=loader)
 
     def members(self, host: str, module: ModuleType) -> list[str]:
         """Return all hosts of the cluster of a host. Raise ValidationError if they do not include it."""

@@ -15,10 +15,13 @@ from typing import Any, Callable
 
 from ansible import errors
 from ansible.module_utils.common import validation
+from ansible.parsing.dataloader import DataLoader
 
 from ...module_utils._core.arguments import argument_errors
+from ...module_utils._core.as_typed import as_typed
 from ...module_utils._core.errors import ValidationError
-from .._entries import ENTRY_VARIABLES, check_entries
+from .._entries import ENTRY_VARIABLES, read_entries
+from .._typed_text import TypedText
 from .declarations import PLAYBOOKS, entry_points, inventory_options, source_of
 from .dependencies import are_same, dependencies
 
@@ -51,7 +54,10 @@ class Settings(Mapping[str, Any]):
         role: str,
         entry_point: str = "main",
         memory: Memory | None = None,
+        *,
+        loader: Any = None,
     ) -> None:
+        self._typed = TypedText(loader or DataLoader(), variables)
         self._templar, self._variables, self._role = templar, variables, role
         self._options = inventory_options() if role == PLAYBOOKS else entry_points(role)[entry_point]
         self._memory = {} if memory is None else memory
@@ -105,9 +111,13 @@ class Settings(Mapping[str, Any]):
             return None
         if name == f"{self._role}_hosts" and isinstance(value, str):
             raise ValidationError(f"{name} is text; set it to a list of names.")
+        label = self._label(name)
         if name in ENTRY_VARIABLES:
-            check_entries(ENTRY_VARIABLES[name], value)
-        problems = argument_errors({self._label(name): option}, {self._label(name): value})
+            value = read_entries(ENTRY_VARIABLES[name], self._typed.added_to(value))
+        problems = argument_errors({label: option}, {label: value})
+        if not problems and name in self._options and name not in ENTRY_VARIABLES:
+            typed, problems = as_typed({label: option}, self._typed.added_to({label: value}))
+            value = typed[label]
         if problems:
             raise ValidationError(" ".join(problems))
         return _CONVERSIONS.get(option["type"], lambda raw: raw)(value)

@@ -11,7 +11,7 @@ from typing import Any
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ...module_utils._core.errors import ValidationError
-from .._entries import check_entries
+from .._entries import check_entries, with_known_choices
 
 ROLES = ("images", "templates", "iso", "backup")
 # Options that only exist in inventories.
@@ -27,6 +27,7 @@ def storage_layout(pools: Sequence[Pool]) -> dict[str, Any]:
     pools to compare between hosts in the format of kvm_pool_check, and `roles` the name of the first pool of each role.
     """
     _check_all(pools)
+    pools = with_known_choices("pool", pools)
     shared = [pool for pool in pools if _flag(pool, "shared")]
     roles = {pool["role"]: pool["name"] for pool in reversed(pools) if pool.get("role") and not _is_absent(pool)}
     return {
