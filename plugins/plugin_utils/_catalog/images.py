@@ -13,8 +13,10 @@ from typing import Any
 import yaml
 
 from ...module_utils._core.arguments import argument_errors
+from ...module_utils._core.as_typed import as_typed
 from ...module_utils._core.errors import KvmError, ValidationError
 from .._entries import check_entries, template_options
+from .._typed_text import with_text_from
 
 Entry = Mapping[str, Any]
 Catalog = Mapping[str, Entry]
@@ -49,7 +51,8 @@ def _catalog_files(directory: Path) -> list[Path]:
 
 def _read(file: Path) -> Catalog:
     try:
-        content = yaml.safe_load(file.read_text(encoding="utf-8"))
+        text = file.read_text(encoding="utf-8")
+        content = with_text_from(text, yaml.safe_load(text))
     except OSError as error:
         raise KvmError(f"Image catalog {file} cannot be read ({error.strerror}); check its permissions.") from error
     except (yaml.YAMLError, UnicodeDecodeError) as error:
@@ -58,19 +61,19 @@ def _read(file: Path) -> Catalog:
         ) from error
     if not isinstance(content, Mapping):
         raise ValidationError(f"Image catalog {file} has no images; it must be a dictionary of images by name.")
-    for name, entry in content.items():
-        _check_entry(f"Image '{name}' in {file}", entry)
-    return {str(name): entry for name, entry in content.items()}
+    return {str(name): _read_entry(f"Image '{name}' in {file}", entry) for name, entry in content.items()}
 
 
-def _check_entry(label: str, entry: Any) -> None:
+def _read_entry(label: str, entry: Any) -> Entry:
     if not isinstance(entry, Mapping):
         raise ValidationError(f"{label} has no options; set at least url.")
     options = {name: option for name, option in template_options().items() if name not in _TEMPLATE_ONLY}
-    for error in argument_errors(options, entry):
+    entry, errors = as_typed(options, entry)
+    for error in errors or argument_errors(options, entry):
         raise ValidationError(f"{label}: {error}")
     if len(_sources(entry)) != 1:
         raise ValidationError(f"{label} must have exactly one source; set one of {', '.join(_SOURCES)}.")
+    return dict(entry)
 
 
 def _sources(entry: Entry) -> list[str]:

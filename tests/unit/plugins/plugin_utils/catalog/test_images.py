@@ -30,6 +30,13 @@ def create_catalog(directory: Path, **files: Any) -> Path:
     return directory
 
 
+def test_versions_and_choices_are_read_as_typed(tmp_path: Path) -> None:
+    text = "a: {url: u, version: 24.10, defaults: {firmware: UEFI, vcpus: 2}}\nb: {url: u, version: 24.04}"
+    catalog = read_catalog([create_catalog(tmp_path, a_yml=text)])
+    assert catalog["a"] == {"url": "u", "version": "24.10", "defaults": {"firmware": "efi", "vcpus": 2}}
+    assert catalog["b"]["version"] == "24.04"
+
+
 def test_later_definitions_replace_earlier_ones(tmp_path: Path) -> None:
     first = create_catalog(
         tmp_path / "first",
