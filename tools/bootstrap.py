@@ -20,7 +20,7 @@ import zipfile
 from collections.abc import Iterator
 from pathlib import Path
 
-from tools import oslib, pipsettings, pythons
+from tools import cloud_init, oslib, pipsettings, pythons
 
 ROOT = Path(__file__).resolve().parents[1]
 VENV = ROOT / ".venv"
@@ -126,7 +126,8 @@ def bootstrap_lock() -> Iterator[None]:
 def bootstrap(profile: str) -> None:
     """Install missing OS packages, .venv, and its Python packages."""
     os_packages = oslib.packages(ROOT, profile)
-    if installed(profile) and not oslib.missing(os_packages):
+    needs_cloud_init = profile == "test" and cloud_init.is_missing()
+    if installed(profile) and not oslib.missing(os_packages) and not needs_cloud_init:
         return
     with bootstrap_lock():
         python = pythons.newest()
@@ -136,6 +137,8 @@ def bootstrap(profile: str) -> None:
         if profile == "test":
             install_awx_collection()
             install_oldest_ansible()
+        if needs_cloud_init:
+            cloud_init.unpack(log)
         stamp(profile).write_text(fingerprint(profile))
 
 
