@@ -28,12 +28,13 @@ NAME = "t-hostile-vm"
 BASE: dict[str, Any] = {"name": NAME, "memory": "32MiB", "nics": [], "disks": []}
 SPEC = vm_arguments()
 # Documents for other programs, which validate them. They are not written to domain XML.
-DOCUMENTS = {"user_data", "network_config", "ignition", "write_files", "xml_transform"}
+DOCUMENTS = {"user_data", "vendor_data", "network_config", "ignition", "write_files", "xml_transform"}
 
 INVALID_VALUES: dict[str, list[Any]] = {
     "int": [-(2**70), 2**70, "four", [1, 2], {"a": 1}, "0x"],
     "bool": ["perhaps", 7, ["yes", "no"], {}],
     "str": ["nul\x00", "bell\x07", "half\ud800", "\uffff"],
+    "raw": ["nul\x00"],
     "list": ["\x00", {"a": 1}],
     # Other types, such as numbers, cause a traceback in Ansible's own validation.
     "dict": ["\x00", "words"],

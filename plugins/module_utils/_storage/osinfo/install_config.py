@@ -47,6 +47,7 @@ class _Rule:
 _PASSWORD = r"(?!-)[!#%&(-\[\]-_a-~]{1,127}"
 _PASSWORD_ADVICE = "use up to 127 ASCII characters without spaces, quotes, $, ` and \\, not starting with -"
 _LABEL = r"[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
+HOSTNAME = rf"(?=.{{1,253}}\Z){_LABEL}(?:\.{_LABEL})*"
 
 _RULES = (
     _Rule(
@@ -54,7 +55,7 @@ _RULES = (
         "use its path in the guest, such as /dev/vda",
     ),
     _Rule(
-        *("hostname", "hostname", "install.hostname", rf"(?=.{{1,253}}\Z){_LABEL}(?:\.{_LABEL})*"),
+        *("hostname", "hostname", "install.hostname", HOSTNAME),
         "use letters and digits, with - only inside of a name, and dots between names",
     ),
     _Rule("admin_password", "admin-password", "install.admin_password", _PASSWORD, _PASSWORD_ADVICE, secret=True),

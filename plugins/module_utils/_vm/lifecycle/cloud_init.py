@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """NoCloud seed: a small disk image with the configuration that cloud-init applies at the first boot.
 
-The volume label is cidata, and the files are meta-data, user-data, and network-config. They contain JSON, a subset of
-YAML that all parsers read in the same way.
+The volume label is cidata, and the files are meta-data, user-data, vendor-data, and network-config. Dictionaries are
+written as JSON, a subset of YAML that all parsers read in the same way.
 
 Source: https://cloudinit.readthedocs.io/en/latest/reference/datasources/nocloud.html.
 """
@@ -20,8 +20,17 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.options import option
-from ..._core.text import to_json
+from ..._core.text import check_document, to_yaml
 from ..._storage.media.iso_image import iso_image
+from .hostname import hostname_for
+from .seed_documents import (
+    Document,
+    check_words,
+    read_network_config,
+    read_user_data,
+    user_data_file,
+    with_cloud_config,
+)
 
 _USERS: dict[str, Any] = {
     "name": option("Login name.", required=True),
@@ -29,7 +38,10 @@ _USERS: dict[str, Any] = {
         "SSH public keys that can log in as this user.", "list", elements="str", no_log=False
     ),
     "groups": option("Supplementary groups of the user.", "list", elements="str"),
-    "sudo": option("Sudo rule of the user, in the syntax of sudoers, such as V(ALL=(ALL\\) NOPASSWD:ALL)."),
+    "sudo": option(
+        "Sudo rule of the user, or a list of rules, in the syntax of sudoers, such as V(ALL=(ALL\\) NOPASSWD:ALL).",
+        "raw",
+    ),
     "shell": option("Login shell. If not set, the default of the image is used."),
     "hashed_password": option(
         "Password hash, as created by C(mkpasswd --method=yescrypt). If not set, the user cannot log in with a "
@@ -56,7 +68,7 @@ _WRITE_FILES: dict[str, Any] = {
 # The suboptions of O(cloud_init), in Ansible's documentation format.
 CLOUD_INIT: dict[str, Any] = {
     "enabled": option("Attach a cloud-init seed to the VM.", "bool", default=True),
-    "hostname": option("Host name. If not set, the name of the VM."),
+    "hostname": option("Host name. If not set, the name of the VM, with V(-) in place of invalid characters."),
     "instance_id": option(
         "ID by which cloud-init recognizes the instance. The default is the UUID of the VM.\n"
         "cloud-init applies users, keys, addresses, packages, files, and commands only at the first boot of an "
@@ -83,7 +95,8 @@ CLOUD_INIT: dict[str, Any] = {
         no_log=True,
     ),
     "runcmd": option(
-        "Commands to run once, at the end of the first boot. Each is a shell command or a list of arguments.",
+        "Commands to run once, at the end of the first boot. Each is a shell command or a list of arguments. A "
+        "string instead of the list is one command.",
         "list",
         elements="raw",
         no_log=True,
@@ -91,18 +104,27 @@ CLOUD_INIT: dict[str, Any] = {
     "timezone": option("Time zone, such as V(Europe/Berlin)."),
     "locale": option("Locale, such as V(de_DE.UTF-8)."),
     "user_data": option(
-        "Additional cloud-config. Set passwords only as hashes.\n"
-        "It is merged with the options above. Lists are concatenated, with the entries of the options last. Other keys "
-        "cannot be set in both places.\n"
+        "Additional cloud-config as a dictionary, or the text of a file in any format of cloud-init, such as a script "
+        "or a MIME archive. Set passwords only as hashes.\n"
+        "A dictionary is merged with the options above. Lists are concatenated, with the entries of the options last. "
+        "Other keys cannot be set in both places.\n"
+        "Text is written to the seed unchanged. If options above are set too, both become parts of a MIME archive. "
+        "cloud-init then concatenates the lists, and takes other keys from the text.\n"
         "The value is not shown in plans, diffs, or results.",
-        "dict",
+        "raw",
+        no_log=True,
+    ),
+    "vendor_data": option(
+        "Vendor data, in the formats of O(cloud_init.user_data). In the guest, user data takes precedence.\n"
+        "The value is not shown in plans, diffs, or results.",
+        "raw",
         no_log=True,
     ),
     "network_config": option(
-        "Network configuration in cloud-init's format, version 2.\n"
+        "Network configuration in cloud-init's format, as a dictionary or as the text of a file.\n"
         "If not set, it is generated from the addresses in O(nics). Without these, the image configures its network by "
         "default.",
-        "dict",
+        "raw",
     ),
 }
 
@@ -130,33 +152,43 @@ _FILE_MODE = re.compile(r"0[0-7]{3,4}")
 class CloudInit:
     """Configuration of cloud-init for one guest.
 
-    `user_data` is the complete cloud-config, including secrets. `network_config` is in cloud-init's format, too.
+    `user_data` is complete, including secrets. All documents are in cloud-init's formats.
     """
 
     enabled: bool = True
     hostname: str | None = None
     instance_id: str | None = None
-    user_data: Mapping[str, Any] = field(default_factory=dict, repr=False)
-    network_config: Mapping[str, Any] | None = None
+    user_data: Document = field(default_factory=dict, repr=False)
+    network_config: Document | None = None
+    vendor_data: Document = field(default_factory=dict, repr=False)
 
     @classmethod
     def from_params(cls, params: Mapping[str, Any]) -> CloudInit:
         """Return the configuration for the suboptions; raise ValidationError if they contradict each other."""
         options = {key: value for key, value in params.items() if value is not None}
-        if "hostname" in options and "hostname" in options.get("user_data", {}):
-            raise _duplicate_key("hostname")
+        network = options.get("network_config", "")
         return cls(
             enabled=options.get("enabled", True),
             hostname=options.get("hostname"),
             instance_id=options.get("instance_id"),
             user_data=_user_data(options),
-            network_config=options.get("network_config"),
+            network_config=None if network == "" else read_network_config(network),
+            vendor_data=read_user_data("vendor_data", options.get("vendor_data", {})),
         )
 
 
-def _user_data(options: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the cloud-config: `user_data` merged with the other options."""
-    user_data = dict(options.get("user_data", {}))
+def _user_data(options: Mapping[str, Any]) -> Document:
+    """Return `user_data` together with the other options."""
+    document = read_user_data("user_data", options.get("user_data", {}))
+    config = _cloud_config(options, {} if isinstance(document, str) else dict(document))
+    check_document("cloud_init", config)
+    if isinstance(document, str):
+        return with_cloud_config(document, config) if config else document
+    return config
+
+
+def _cloud_config(options: Mapping[str, Any], user_data: dict[str, Any]) -> dict[str, Any]:
+    """Return a cloud-config merged with the options."""
     lists = {key: options[key] for key in _LISTS if options.get(key)}
     lists["write_files"] = [_file(item) for item in options.get("write_files", ())]
     lists["runcmd"] = [_command(item) for item in options.get("runcmd", ())]
@@ -166,7 +198,7 @@ def _user_data(options: Mapping[str, Any]) -> dict[str, Any]:
     for key, entries in lists.items():
         if entries:
             user_data[key] = [*_existing_list(key, user_data), *entries]
-    for key in _VALUES:
+    for key in ("hostname", *_VALUES):
         if key in options and key in user_data:
             raise _duplicate_key(key)
     return {**user_data, **{key: options[key] for key in _VALUES if key in options}}
@@ -186,6 +218,12 @@ def _existing_list(key: str, user_data: Mapping[str, Any]) -> list[Any]:
 def _user(params: Mapping[str, Any]) -> dict[str, Any]:
     """Return the cloud-config entry of a user. Password login is enabled if a password hash is set."""
     user = {key: params[option] for option, key in _USER_KEYS.items() if params.get(option)}
+    rules = user.get("sudo", [])
+    if not all(isinstance(rule, str) for rule in (rules if isinstance(rules, list) else [rules])):
+        raise ValidationError(
+            f"cloud_init: sudo of user '{user['name']}' is not a rule or a list of rules; use text such as "
+            "'ALL=(ALL) NOPASSWD:ALL'."
+        )
     if "hashed_passwd" in user:
         if not _HASH.fullmatch(user["hashed_passwd"]):
             raise ValidationError(
@@ -210,8 +248,12 @@ def _file(params: Mapping[str, Any]) -> dict[str, Any]:
 
 def _command(item: Any) -> Any:
     arguments = item if isinstance(item, list) else [item]
+    check_words("runcmd", arguments)
     if not arguments or not all(isinstance(argument, (str, int, float)) for argument in arguments):
-        raise ValidationError("cloud_init: each entry of runcmd must be a string or a non-empty list of strings.")
+        raise ValidationError(
+            "cloud_init: each entry of runcmd must be a string or a non-empty list of strings; if a command "
+            "contains ': ', put it in quotes."
+        )
     return [str(argument) for argument in arguments] if isinstance(item, list) else str(item)
 
 
@@ -223,12 +265,14 @@ def seed_files(config: CloudInit, vm_name: str, uuid: str, network: Mapping[str,
     """
     instance_id = config.instance_id or uuid
     files = {
-        "meta-data": to_json({"instance-id": instance_id, "local-hostname": config.hostname or vm_name}),
-        "user-data": "#cloud-config\n" + to_json(config.user_data),
+        "meta-data": to_yaml({"instance-id": instance_id, "local-hostname": config.hostname or hostname_for(vm_name)}),
+        "user-data": user_data_file(config.user_data),
     }
+    if config.vendor_data:
+        files["vendor-data"] = user_data_file(config.vendor_data)
     network_config = network if config.network_config is None else config.network_config
     if network_config is not None:
-        files["network-config"] = to_json(network_config)
+        files["network-config"] = network_config if isinstance(network_config, str) else to_yaml(network_config)
     return files
 
 

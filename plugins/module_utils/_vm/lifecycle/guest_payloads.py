@@ -26,6 +26,7 @@ from .changes import DeleteDetached, WriteSeed
 from .cloud_init import CloudInit, instance_id_of, seed_files
 from .disk_backends import ProvisionedDisk, new_volume_directory
 from .disks import check_free_name, default_pool, seed_volume
+from .hostname import hostname_for, is_tolerated
 from .nics import guest_network, has_addresses
 from .plan_context import PlanContext
 from .spec import VmSpec
@@ -127,12 +128,21 @@ def plan_seed_update(spec: VmSpec, state: VmState, context: PlanContext, prepare
     if config is None or (not config.enabled and not path):
         return None
     if config.enabled:
+        config = _with_existing_hostname(config, state, context)
         count = len(prepared.changes)
         new_path = _plan_write(spec, state, seed_payload(spec, config, state.config), path, context, prepared)
         if new_path == path and len(prepared.changes) > count:
             _report_seed_change(config, state, path, context, prepared)
         return new_path
     return _plan_removal(state, SEED_TITLE, path, context, prepared)
+
+
+def _with_existing_hostname(config: CloudInit, state: VmState, context: PlanContext) -> CloudInit:
+    """Keep a host name such as web_01 that the seed already has, because a guest may use it."""
+    name = state.name
+    if config.hostname or hostname_for(name) == name or not is_tolerated(name):
+        return config
+    return replace(config, hostname=name) if seed_identity(state.config, context).get("hostname") == name else config
 
 
 def _report_seed_change(

@@ -68,7 +68,7 @@ INDEX: dict[str, Any] = json.loads(r"""
       "name": {"type": "str", "required": true},
       "ssh_authorized_keys": {"type": "list", "elements": "str", "no_log": false},
       "groups": {"type": "list", "elements": "str"},
-      "sudo": {"type": "str"},
+      "sudo": {"type": "raw"},
       "shell": {"type": "str"},
       "hashed_password": {"type": "str", "no_log": true}
      }
@@ -92,8 +92,9 @@ INDEX: dict[str, Any] = json.loads(r"""
     "runcmd": {"type": "list", "elements": "raw", "no_log": true},
     "timezone": {"type": "str"},
     "locale": {"type": "str"},
-    "user_data": {"type": "dict", "no_log": true},
-    "network_config": {"type": "dict"}
+    "user_data": {"type": "raw", "no_log": true},
+    "vendor_data": {"type": "raw", "no_log": true},
+    "network_config": {"type": "raw"}
    }
   },
   "ignition": {"type": "raw", "no_log": true},

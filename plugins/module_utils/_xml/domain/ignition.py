@@ -15,7 +15,7 @@ from typing import Any
 from ..._core.errors import ValidationError
 from ..._core.libs import etree
 from ..._core.options import option
-from ..._core.text import to_json
+from ..._core.text import check_document, to_json
 from ..fields import PropertyChange
 from ..xml import Path, remove_all
 from .live_methods import REQUIRES_RESTART
@@ -54,13 +54,14 @@ def ignition_text(value: Any) -> str:
         )
     if not isinstance(config.get("ignition"), dict) or not isinstance(config["ignition"].get("version"), str):
         raise ValidationError("ignition: ignition.version is required; use the output of butane, which includes it.")
+    check_document("ignition", config)
     return to_json(config)
 
 
 def _parse_json(text: str) -> Any:
     try:
-        return json.loads(text)
-    except ValueError as error:
+        return json.loads(text.lstrip("\ufeff"))
+    except (ValueError, RecursionError) as error:
         line = getattr(error, "lineno", 1)
         raise ValidationError(
             f"ignition: not valid JSON (line {line}); use butane to convert a Butane configuration to JSON."

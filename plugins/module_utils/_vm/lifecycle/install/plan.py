@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from typing import Any
 
@@ -19,6 +18,7 @@ from ...._xml.domain.devices.disk import Disk, source_of, target_of
 from ...._xml.domain.metadata import edit_metadata
 from ..disk_backends import ProvisionedDisk, new_volume_directory
 from ..disks import check_free_name
+from ..hostname import hostname_for
 from ..plan_context import PlanContext
 from ..power import PowerOff, Resume, Start, StartPaused, plan_power
 from ..spec import VmSpec
@@ -52,9 +52,7 @@ def plan_installer(
             "the installation, or set 'install.overwrite: true' if its data can be lost."
         )
     image = _medium_path(vm, drives)
-    # RFC 1123, section 2.1.
-    hostname = re.sub("[^A-Za-z0-9.-]+", "-", vm).strip("-.")
-    config = InstallConfig(**{"hostname": hostname, **install.answers, "target_disk": _target_disk(vm, domain)})
+    config = InstallConfig(**{"hostname": hostname_for(vm), **install.answers, "target_disk": _target_disk(vm, domain)})
     script = context.script(ScriptRequest(image, install.profile, config, install.script))
     changes = _volume_changes(script, image, pool, vm)
     volumes = [_provision(vm, pool, name, change, context) for name, change in changes.items()]
