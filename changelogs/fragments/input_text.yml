@@ -4,6 +4,9 @@ minor_changes:
     accept the text of a file. ``sudo`` of a user accepts a list.
   - Sizes such as ``2G`` and ``1.1GiB``, and choices in any case, such as ``SATA`` and ``UEFI``, are accepted.
   - The size and nesting of ``extra_xml``, user data, and Ignition configurations are limited, see ``docs/input.md``.
+security_fixes:
+  - kvm_vm, kvm_fleet - secrets with several lines, such as the content of ``write_files``, are not written to the journal
+    of the host.
 bugfixes:
   - Text that YAML reads as a number or a boolean, such as ``24.10`` or ``0755``, is used as typed. If the text cannot be
     found, the task asks for quotes. A template that was imported as version 24.1 is imported again as 24.10.

@@ -55,6 +55,13 @@ class KvmModule(AnsibleModule):
         arguments = {name: value for name, value in self.params.items() if not name.startswith("_ansible_")}
         self._error = errors[0] if errors else argument_error(self.argument_spec, arguments)
 
+    def _log_invocation(self) -> None:
+        """Log the arguments without secrets. Ansible misses those with line breaks or backslashes in suboptions."""
+        params = self.params
+        self.params = {} if self._error else redacted(self.argument_spec, params)
+        super()._log_invocation()
+        self.params = params
+
     def fail_json(self, msg: str, **more: Any) -> None:
         """Fail without returning invalid arguments, because a misspelled option may contain a secret."""
         if self._error:

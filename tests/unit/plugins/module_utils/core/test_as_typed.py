@@ -9,6 +9,7 @@ from copy import deepcopy
 from typing import Any
 
 import pytest
+from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.arguments import argument_error
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.as_typed import as_typed
@@ -19,6 +20,7 @@ from ansible_collections.kvmops.datacenter.plugins.plugin_utils._storage.pools i
 from hypothesis import given
 from hypothesis import strategies as st
 
+from tests.unit.options import run
 from tests.unit.plugins.module_utils.any_input import SCALARS, VALUES, nested, result_or_refusal
 
 SPEC = {**vm_arguments(), "paths": {"type": "list", "elements": "str"}, "urls": {"type": "list", "elements": "str"}}
@@ -90,6 +92,17 @@ def test_nesting_is_limited() -> None:
     assert as_typed(SPEC, {"ignition": nested(60)})[1] == []
     assert "has more than 64 levels" in as_typed(SPEC, {"ignition": nested(5000)})[1][0]
     assert argument_error(SPEC, {"metadata": '{"a":' * 100_000}).startswith("metadata '")
+
+
+@pytest.mark.parametrize(
+    "options", [{"user_data": "#!/bin/sh\nA=s3cret"}, {"write_files": [{"path": "/a", "content": "s3cret\n"}]}]
+)
+def test_text_with_several_lines_is_not_logged(options: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> None:
+    logged: list[Any] = []
+    monkeypatch.setattr(AnsibleModule, "log", lambda _module, *texts, **named: logged.append((texts, named)))
+    result = run("kvm_vm", name="web01", uri="nonsense:///", cloud_init=options)
+    assert "name=web01" in str(logged)
+    assert "s3cret" not in str((logged, result))
 
 
 def values_for(option: dict[str, Any]) -> st.SearchStrategy[Any]:
