@@ -16,7 +16,7 @@ from .arguments import argument_error
 from .deprecated import current_arguments
 from .errors import KvmError, ValidationError
 from .no_log import has_secret_documents, redacted, secret_values
-from .text import printable
+from .text import escape_surrogates, printable
 
 Result = dict[str, Any]
 Report = Callable[[Result], None]
@@ -69,7 +69,9 @@ def module_result(module: AnsibleModule) -> Iterator[Report]:
     try:
         yield reported.update
     except KvmError as error:
-        errors = {"errors": error.errors} if isinstance(error, ValidationError) and error.errors else {}
+        errors = (
+            {"errors": escape_surrogates(error.errors)} if isinstance(error, ValidationError) and error.errors else {}
+        )
         module.fail_json(msg=str(error), changed=error.changed, **errors, **invocation)
     except Exception as error:  # report defects without a raw traceback
         message = " ".join(f"{type(error).__name__}: {error}".split())
@@ -78,6 +80,7 @@ def module_result(module: AnsibleModule) -> Iterator[Report]:
             exception=traceback.format_exc(),
             **invocation,
         )
+    reported = escape_surrogates(reported)
     for warning in reported.pop("warnings", ()):
         module.warn(warning)
     if reported.get("failed"):

@@ -26,7 +26,16 @@ def first_invalid_char(text: str) -> str | None:
 
 def printable(text: str) -> str:
     """Return a text for terminals. Control characters, which may come from a guest, are escaped."""
-    return "".join(char if char.isprintable() else repr(char)[1:-1] for char in text)
+    return "".join(char if char.isprintable() else repr(char)[1:-1] for char in escape_surrogates(text))
+
+
+def escape_surrogates(value: Any) -> Any:
+    """Return a result with the bytes of file names that are not UTF-8 as escapes, because Ansible rejects them."""
+    if isinstance(value, str):
+        return value if value.isascii() else re.sub("[\udc80-\udcff]", lambda m: f"\\x{ord(m[0]) & 0xFF:x}", value)
+    if isinstance(value, dict):
+        return {escape_surrogates(key): escape_surrogates(item) for key, item in value.items()}
+    return [escape_surrogates(item) for item in value] if isinstance(value, (list, tuple)) else value
 
 
 def check_xml_text(option: str, value: Any) -> str:
