@@ -84,6 +84,8 @@ options:
       - With O(url), it can also be the URL of a checksum file, such as C(SHA256SUMS), that contains the file name of
         O(url). The host downloads the checksum file in every run. If the checksum differs from that of the image from
         which the template was created, the task fails. Create a new version in this case.
+      - The URL can follow V(sha256:) or V(sha512:), as in M(ansible.builtin.get_url). The file can also contain only the
+        digest.
     type: str
   checksum_keyring:
     description:
@@ -205,9 +207,10 @@ options:
     description: Deprecated and ignored. Check mode assumes that missing pools exist.
     type: dict
 notes:
-  - Supported formats are qcow2, raw, VMDK (C(monolithicSparse) and C(streamOptimized)), VHD, VHDX, VDI, and OVA with
-    one disk. Images can be compressed with gzip, xz, bzip2, or zstd. Images are converted to qcow2. The format is
-    detected from the content, not from the file name.
+  - Supported formats are qcow2, raw, VMDK (C(monolithicSparse) and C(streamOptimized)), VHD, VHDX, and VDI. An OVA, a
+    Vagrant box, or a tar archive can contain one such disk. Images can be compressed with gzip, xz, lzma, bzip2, or
+    zstd. Images are converted to qcow2. The format is detected from the content, not from the file name.
+  - If an appliance needs UEFI, O(defaults) are completed with C(firmware) and C(secure_boot).
   - Images that depend on other files, such as a backing file, a data file, a parent, or external extents, are rejected.
     So are images that are encrypted, damaged, or incomplete, and images that do not fit in the pool or the temporary
     directory.

@@ -6,28 +6,26 @@
 from __future__ import annotations
 
 import os
-import re
 import shutil
 import tempfile
 from contextlib import suppress
 from dataclasses import replace
-from urllib.parse import unquote, urlsplit
+from unicodedata import normalize
+from urllib.parse import unquote_to_bytes, urlsplit
 
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.units import MIB
+from .digest_lines import DigestLine, content_lines, decode_text, parse_line
 from .fetch import read_url_header
 from .image import read_header
-from .image_ref import Checksum, ChecksumList, ImageRef, public_url
+from .image_ref import DIGEST_LENGTHS, Checksum, ChecksumList, ImageRef, public_url
 
 _MAX_SIZE = 4 * MIB
 _CLEARSIGNED = b"-----BEGIN PGP SIGNED MESSAGE-----"
 _ARMORED = b"-----BEGIN PGP PUBLIC KEY BLOCK-----"
 # File extensions of detached signatures.
 _SIGNATURES = (".gpg", ".asc", ".sign", ".sig")
-_GNU = re.compile(r"(?P<digest>[0-9a-f]{64}|[0-9a-f]{128}) [ *](?P<name>.+)", re.IGNORECASE)
-_BSD = re.compile(r"SHA(?P<bits>256|512) \((?P<name>.+)\) = (?P<digest>[0-9a-f]{64}|[0-9a-f]{128})", re.IGNORECASE)
-_ALGORITHMS = {64: "sha256", 128: "sha512"}
 
 
 def resolve_checksum(host: Hypervisor, origin: ImageRef, workdir: str) -> ImageRef:
@@ -41,30 +39,38 @@ def resolve_checksum(host: Hypervisor, origin: ImageRef, workdir: str) -> ImageR
     checksums = origin.checksums
     content = _download(checksums.url)
     text = _verify(host, checksums, content, workdir) if checksums.keyring else content
-    name = unquote(urlsplit(origin.location).path.rpartition("/")[2])
-    return replace(origin, checksum=find_checksum(checksums, text.decode("utf-8", "replace"), name))
+    path = decode_text(unquote_to_bytes(urlsplit(origin.location).path))
+    return replace(origin, checksum=find_checksum(checksums, decode_text(text), path))
 
 
-def find_checksum(checksums: ChecksumList, text: str, name: str) -> Checksum:
-    """Return the checksum of the file `name`, preferably SHA-256.
+def find_checksum(checksums: ChecksumList, text: str, path: str) -> Checksum:
+    """Return the checksum of the file at `path` of a server, preferably SHA-256.
 
     Raise ValidationError if there is none, or more than one.
     """
-    matches = [_GNU.fullmatch(line.strip()) or _BSD.fullmatch(line.strip()) for line in text.splitlines()]
-    candidates = {
-        Checksum(_ALGORITHMS[len(match["digest"])], match["digest"].lower())
-        for match in matches
-        if match and match["name"].rpartition("/")[2] == name
-    }
-    for algorithm in _ALGORITHMS.values():
-        digests = [checksum for checksum in candidates if checksum.algorithm == algorithm]
+    name = path.rpartition("/")[2]
+    lines = _lines_of([line for line in map(parse_line, content_lines(text)) if line], path)
+    algorithms = [checksums.algorithm] if checksums.algorithm else list(DIGEST_LENGTHS)
+    for algorithm in algorithms:
+        digests = {line.digest for line in lines if line.algorithm == algorithm}
         if len(digests) > 1:
             raise ValidationError(f"{checksums} has several checksums of {name}; set checksum to the correct digest.")
         if digests:
-            return digests[0]
-    raise ValidationError(
-        f"{checksums} has no SHA-256 or SHA-512 of {name}; set checksum to another list or to a digest."
-    )
+            return Checksum(algorithm, digests.pop())
+    wanted = " or ".join(algorithm.replace("sha", "SHA-") for algorithm in algorithms)
+    found = f", only {lines[0].algorithm}" if lines else ""
+    raise ValidationError(f"{checksums} has no {wanted} of {name}{found}; set checksum to another list or to a digest.")
+
+
+def _lines_of(lines: list[DigestLine], path: str) -> list[DigestLine]:
+    """Return the lines about a file. Directories only count if they tell files with the same name apart."""
+    if not any(line.name for line in lines):
+        return lines
+    wanted = normalize("NFC", path).split("/")
+    named = [(normalize("NFC", line.name).removeprefix("./").split("/"), line) for line in lines if line.name]
+    same_name = [(parts, line) for parts, line in named if parts[-1] == wanted[-1]]
+    in_directory = [line for parts, line in same_name if len(parts) > 1 and parts == wanted[-len(parts) :]]
+    return in_directory or [line for _parts, line in same_name]
 
 
 def _download(url: str) -> bytes:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import bz2
+import io
 import lzma
 import os
 import select
@@ -14,21 +15,30 @@ import threading
 import time
 import zlib
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
 from typing import BinaryIO, Union
 
 from ..._core.errors import KvmError, ValidationError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor
-from ..._core.units import MIB
+from ..._core.units import GIB, KIB, MIB
 from .formats import COMPRESSED_FORMATS, SECTOR, image_format
 from .image import HEADER_BYTES
 from .scratch_space import ScratchSpace
 
 _CHUNK = MIB
-# xz allocates the dictionary before the first byte; xz itself creates dictionaries of at most 64 MiB.
-_MEMORY_LIMIT = 256 * MIB
+# The rest of a read is copied at the end of each stream, and some programs write many small streams.
+_READ_SIZE = 64 * KIB
+# Covers the largest dictionary of xz, and the largest window of zstd (--long=31).
+_MEMORY_LIMIT = 2 * GIB
+# The first bytes that have the signatures of all formats.
+_SIGNATURE_BYTES = 68 * KIB
+# gzip and bzip2 ignore data after a stream, unless it begins like another stream. xz and zstd reject it.
+_NEXT_STREAM = {"gzip": b"\x1f\x8b", "bzip2": b"BZh"}
 _CORRUPT_DATA_ERRORS = (EOFError, OSError, lzma.LZMAError, zlib.error)
 # Milliseconds between two checks that zstd is running.
 _POLL_INTERVAL = 200
+# Exit status of timeout(1).
+_TIMED_OUT = 124
 
 
 class _Gunzip:
@@ -59,20 +69,27 @@ _DECODERS: dict[str, Callable[[], _Decoder]] = {
     "gzip": _Gunzip,
     "bzip2": bz2.BZ2Decompressor,
     "xz": lambda: lzma.LZMADecompressor(lzma.FORMAT_XZ, memlimit=_MEMORY_LIMIT),
+    "lzma": lambda: lzma.LZMADecompressor(lzma.FORMAT_ALONE, memlimit=_MEMORY_LIMIT),
 }
 
 
 def peek(compression: str, header: bytes) -> bytes:
     """Return the first bytes of the decompressed file, as far as `header`, the first bytes of the file, contains them.
 
-    Return nothing for zstd, which Python does not support, and for corrupt data, which `unpack` reports.
+    Return nothing if these are too few to detect the format, for zstd, which Python does not support, and for corrupt
+    data, which `unpack` reports.
     """
     if compression not in _DECODERS:
         return b""
-    try:
-        return _DECODERS[compression]().decompress(header, HEADER_BYTES)
-    except _CORRUPT_DATA_ERRORS:
-        return b""
+    content = b""
+    with suppress(ValidationError):
+        for block in _decompress("", compression, io.BytesIO(header), lambda _warning: None):
+            content += block
+            if len(content) >= HEADER_BYTES:
+                break
+        if len(header) < HEADER_BYTES:
+            return content[:HEADER_BYTES]
+    return content[:HEADER_BYTES] if len(content) >= _SIGNATURE_BYTES else b""
 
 
 def content_format(label: str, header: bytes) -> str:
@@ -98,31 +115,35 @@ def unpack(
     if compression not in _DECODERS:
         _unzstd(host, label, source, target, scratch, timeout)
         return
+    warn = host.warnings.append
     with open(source, "rb") as file:
-        scratch.write(label, target, _check_blocks(label, _decompress(label, compression, file), deadline))
+        scratch.write(label, target, _check_blocks(label, _decompress(label, compression, file, warn), deadline))
 
 
-def _decompress(label: str, compression: str, file: BinaryIO) -> Iterator[bytes]:
+def _decompress(label: str, compression: str, file: BinaryIO, warn: Callable[[str], None]) -> Iterator[bytes]:
     """Yield the decompressed data of all concatenated streams in a file; zero padding is ignored."""
-    data = file.read(_CHUNK)
+    data = file.read(_READ_SIZE)
     while data:
         decoder = _DECODERS[compression]()
         try:
             yield from _decompress_stream(decoder, data, file)
         except _CORRUPT_DATA_ERRORS as error:
             raise _corrupt_error(label, compression, str(error)) from error
-        data = decoder.unused_data.lstrip(b"\0")
-        while not data:
-            padding = file.read(_CHUNK)
-            if not padding:
-                return
-            data = padding.lstrip(b"\0")
+        data, signature = decoder.unused_data.lstrip(b"\0"), _NEXT_STREAM.get(compression, b"")
+        while len(data) <= len(signature) and (more := file.read(_READ_SIZE)):
+            data = (data + more).lstrip(b"\0")
+        if not signature.startswith(data[: len(signature)]):
+            warn(
+                f"{label} has other data after its {compression} stream, such as a signature. It is ignored, as "
+                f"{compression} does; set checksum to detect a damaged file."
+            )
+            return
 
 
 def _decompress_stream(decoder: _Decoder, data: bytes, file: BinaryIO) -> Iterator[bytes]:
     while not decoder.eof:
         if decoder.needs_input and not data:
-            data = file.read(_CHUNK)
+            data = file.read(_READ_SIZE)
         block = decoder.decompress(data, _CHUNK)
         if not (data or block or decoder.eof):
             raise EOFError("the file is truncated")
@@ -131,9 +152,10 @@ def _decompress_stream(decoder: _Decoder, data: bytes, file: BinaryIO) -> Iterat
 
 
 def _corrupt_error(label: str, compression: str, reason: str) -> ValidationError:
-    return ValidationError(
-        f"{label} cannot be unpacked ({compression}: {' '.join(reason.split())}); download it again."
-    )
+    advice = f"download it again, or unpack it with {compression} first"
+    if "memory" in reason.lower():
+        advice = f"it needs too much memory (at most {_MEMORY_LIMIT // GIB} GiB), so unpack it first"
+    return ValidationError(f"{label} cannot be unpacked ({compression}: {' '.join(reason.split())}); {advice}.")
 
 
 def _unzstd(host: Hypervisor, label: str, source: str, target: str, scratch: ScratchSpace, timeout: int) -> None:
@@ -144,7 +166,7 @@ def _unzstd(host: Hypervisor, label: str, source: str, target: str, scratch: Scr
         )
     pipe = f"{target}.pipe"
     os.mkfifo(pipe, 0o600)
-    command = ["timeout", str(timeout), "sh", "-c", 'exec zstd -dcq "$0" >"$1"', source, pipe]
+    command = ["timeout", str(timeout), "sh", "-c", 'exec zstd -dcq --long=31 <"$0" >"$1"', source, pipe]
     results: list[tuple[int, str, str]] = []
     thread = threading.Thread(target=lambda: results.append(host.run_unchecked(command)))
     read_end = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
@@ -157,6 +179,8 @@ def _unzstd(host: Hypervisor, label: str, source: str, target: str, scratch: Scr
         thread.join()
         os.unlink(pipe)
     for code, _output, errors in results:
+        if code == _TIMED_OUT:
+            raise _timeout_error(label)
         if code:
             raise _corrupt_error(label, "zstd", errors)
 
@@ -194,5 +218,9 @@ def until_deadline(label: str, blocks: Iterable[bytes], deadline: float) -> Iter
     """Yield blocks. Raise WaitTimeoutError after `deadline`, a value of the monotonic clock."""
     for block in blocks:
         if time.monotonic() > deadline:
-            raise WaitTimeoutError(f"{label} was not unpacked in time; raise 'timeout'.")
+            raise _timeout_error(label)
         yield block
+
+
+def _timeout_error(label: str) -> WaitTimeoutError:
+    return WaitTimeoutError(f"{label} was not unpacked in time; raise 'timeout'.")

@@ -16,7 +16,7 @@ from urllib.error import HTTPError, URLError
 from ansible.module_utils.urls import open_url
 
 from ..._core.errors import KvmError, ValidationError, WaitTimeoutError
-from .image_ref import ImageRef, public_url
+from .image_ref import ImageRef, public_url, request_url
 from .scratch_space import ScratchSpace, require_space
 
 _CHUNK = 1024 * 1024
@@ -29,7 +29,9 @@ def _open(url: str) -> Iterator[Any]:
     """Open a URL and convert all errors in the block."""
     display_url = public_url(url)
     try:
-        with open_url(url, timeout=_READ_TIMEOUT, http_agent="kvmops.datacenter", decompress=False) as response:
+        with open_url(
+            request_url(url), timeout=_READ_TIMEOUT, http_agent="kvmops.datacenter", decompress=False
+        ) as response:
             yield response
     except HTTPError as error:
         raise ValidationError(
@@ -76,7 +78,7 @@ def _chunks(response: Any, url: str, timeout: float) -> Iterator[bytes]:
 
 def _content_length(response: Any) -> int | None:
     value = response.headers.get("Content-Length") or ""
-    return int(value) if value.isdigit() else None
+    return int(value) if value.isdecimal() else None
 
 
 def download(origin: ImageRef, target: str, scratch: ScratchSpace, timeout: float) -> dict[str, str]:

@@ -18,7 +18,8 @@ from ..._core.errors import ValidationError
 from ..._core.units import MIB
 from .image import QCOW2_MAGIC, check_readable, check_standalone, reject_formats
 
-COMPRESSED_FORMATS = ("gzip", "xz", "bzip2", "zstd")
+COMPRESSED_FORMATS = ("gzip", "xz", "lzma", "bzip2", "zstd")
+# Any tar archive, including Vagrant boxes.
 OVA = "ova"
 # Files that contain a disk.
 CONTAINER_FORMATS = (*COMPRESSED_FORMATS, OVA)
@@ -27,11 +28,16 @@ SECTOR = 512
 _COMPRESSION_SIGNATURES = (
     (b"\x1f\x8b", "gzip"),
     (b"\xfd7zXZ\x00", "xz"),
+    (b"]\x00\x00", "lzma"),
     (b"BZh", "bzip2"),
     (b"(\xb5/\xfd", "zstd"),
+    # A skippable frame, with which pzstd begins its files.
+    *((bytes([0x50 + number]) + b"*M\x18", "zstd") for number in range(16)),
 )
 _UNSUPPORTED_COMPRESSION = (
     (b"\x04\x22M\x18", "lz4", "unlz4"),
+    (b"LZIP", "lzip", "lzip -d"),
+    (b"\x1f\x9d", "compress", "uncompress"),
     (b"PK\x03\x04", "zip", "unzip"),
     (b"7z\xbc\xaf\x27\x1c", "7z", "7z x"),
 )

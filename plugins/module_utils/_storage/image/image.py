@@ -124,6 +124,11 @@ def read_header(label: str, path: str) -> tuple[bytes, os.stat_result]:
             raise ValidationError(f"{label} is not a regular file; copy the image to a file first.")
         with open(path, "rb") as file:
             return file.read(HEADER_BYTES), status
+    except PermissionError as error:
+        raise ValidationError(
+            f"{label} cannot be read ({error.strerror}); check its permissions, or set 'become: true' for a file of "
+            "the host."
+        ) from error
     except OSError as error:
         raise ValidationError(
             f"{label} cannot be read ({error.strerror}); check the path and its permissions."

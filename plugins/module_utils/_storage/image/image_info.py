@@ -141,9 +141,10 @@ def prepared_image(
     with scratch_directory(workdir) as path:
         scratch = ScratchSpace(path, free)
         local = _downloaded(source, scratch, timeout) if source.origin.file is None else source
-        image = local.image or _unpacked_disk(host, local.origin, scratch, timeout)
+        image, firmware = (local.image, "") if local.image else _unpacked_disk(host, local.origin, scratch, timeout)
         source_record = {
             **local.digests,
+            **({"firmware": firmware} if firmware else {}),
             **({"url": source.origin.display_name} if source.origin.source_type == "url" else {}),
         }
         if image.format == "qcow2":
@@ -166,18 +167,33 @@ def _sha256(path: str) -> str:
     return digests_of("The image in the temporary directory", path, {"sha256"})["sha256"]
 
 
-def _unpacked_disk(host: Hypervisor, origin: ImageRef, scratch: ScratchSpace, timeout: int) -> ImageFile:
-    """Return the disk image in a file, unpacked if the file is compressed or an OVA."""
-    path, label = str(origin.file), origin.label
+def _unpacked_disk(host: Hypervisor, origin: ImageRef, scratch: ScratchSpace, timeout: int) -> tuple[ImageFile, str]:
+    """Return the disk image in a file that may be compressed or an archive, and the firmware that an archive names."""
+    label, firmware = origin.label, ""
+    scratch = scratch.for_content_of(str(origin.file))
+    path = _decompressed(host, label, str(origin.file), scratch, timeout)
+    if _format_of_file(label, path) == OVA:
+        member = os.path.join(scratch.path, "member")
+        firmware = extract_disk(label, path, member, scratch, timeout)
+        if path != origin.file:
+            os.unlink(path)
+        label = f"The disk in {origin.display_name}"
+        path = _decompressed(host, label, member, scratch, timeout)
+    return inspect(host, label, path, timeout), firmware
+
+
+def _decompressed(host: Hypervisor, label: str, path: str, scratch: ScratchSpace, timeout: int) -> str:
+    """Return the path of the content of a compressed file. Any other file is its own content."""
     format_name = _format_of_file(label, path)
-    if format_name in COMPRESSED_FORMATS:
-        path = os.path.join(scratch.path, "unpacked")
-        unpack(host, label, format_name, str(origin.file), path, scratch, timeout)
-        format_name = _format_of_file(f"The content of {label}", path)
-    if format_name == OVA:
-        archive, path = path, os.path.join(scratch.path, "disk")
-        extract_disk(label, archive, path, scratch, timeout)
-    return inspect(host, label, path, timeout)
+    if format_name not in COMPRESSED_FORMATS:
+        return path
+    target = os.path.join(scratch.path, "unpacked")
+    unpack(host, label, format_name, path, target, scratch, timeout)
+    header, status = read_header(label, target)
+    # Some raw images end within a sector. They are not truncated, because their stream is complete.
+    if header and content_format(label, header) == "raw":
+        os.truncate(target, status.st_size + -status.st_size % SECTOR)
+    return target
 
 
 def _format_of_file(label: str, path: str) -> str:

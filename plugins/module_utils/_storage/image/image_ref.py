@@ -9,18 +9,20 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
-from urllib.parse import urlsplit, urlunsplit
+from urllib.parse import quote, urlsplit, urlunsplit
 
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
+from .digest_lines import ALGORITHMS
 from .image import capacity_of, digests_of, read_header
 
 IMAGE_REFS = ("src", "path", "url")
 
 # Facts that the action plugin passes to the module, in addition to the path on the host.
 _MODULE_ARGS = ("size", "format", "sha256", "capacity")
-_DIGEST_LENGTHS = {"sha256": 64, "sha512": 128}
-_CHECKSUM = re.compile(r"(?P<algorithm>[a-z0-9]+):(?P<digest>[0-9a-f]+)")
+DIGEST_LENGTHS = {"sha256": 64, "sha512": 128}
+_CHECKSUM = re.compile(r"(?:(?P<algorithm>[a-z0-9]+): *)?(?P<digest>[0-9a-f]+)")
+_LIST = re.compile(r"(?:(?P<algorithm>sha256|sha512): *)?(?P<url>(?:https?://|file:///).*)", re.IGNORECASE)
 _SCHEMES = ("http://", "https://", "file:///")
 
 
@@ -32,8 +34,18 @@ def module_args_option() -> dict[str, Any]:
 
 def public_url(url: str) -> str:
     """Return a URL without user, password and query, which can be secret."""
-    parts = urlsplit(url)
+    try:
+        parts = urlsplit(url)
+    except ValueError:
+        raise ValidationError("A URL has an invalid host; correct it, and percent-encode user and password.") from None
     return urlunsplit((parts.scheme, parts.netloc.rpartition("@")[2], parts.path, "", ""))
+
+
+def request_url(url: str) -> str:
+    """Return a URL as a browser sends it: spaces and other characters are percent-encoded, unless they already are."""
+    parts = urlsplit(url)
+    path, query = (quote(re.sub("%(?![0-9A-Fa-f]{2})", "%25", part), "%/:?[]@!$&'()*+,;=") for part in parts[2:4])
+    return urlunsplit((parts.scheme, parts.netloc, path, query, ""))
 
 
 @dataclass(frozen=True)
@@ -48,16 +60,22 @@ class Checksum:
 
     @classmethod
     def parse(cls, text: str) -> Checksum:
-        """Parse "sha256:…" or "sha512:…". Raise ValidationError if the text has another format."""
+        """Parse "sha256:…", "sha512:…", or such a digest alone. Raise ValidationError for any other text."""
+        if "://" in text:
+            raise ValidationError(
+                "checksum lists are only supported with url, at http://, https:// or file:///, and for sha256: or "
+                "sha512:; set checksum to such a list, or to a digest."
+            )
         match = _CHECKSUM.fullmatch(text.strip().lower())
-        if match is None or match["algorithm"] not in _DIGEST_LENGTHS:
+        algorithm = (match["algorithm"] or ALGORITHMS.get(len(match["digest"]))) if match else None
+        if match is None or algorithm not in DIGEST_LENGTHS:
             raise ValidationError(
                 f"checksum '{text}' is not valid; set sha256: or sha512: followed by the hexadecimal digest."
             )
-        length = _DIGEST_LENGTHS[match["algorithm"]]
+        length = DIGEST_LENGTHS[algorithm]
         if len(match["digest"]) != length:
-            raise ValidationError(f"checksum '{text}' has the wrong length; {match['algorithm']} has {length} digits.")
-        return cls(match["algorithm"], match["digest"])
+            raise ValidationError(f"checksum '{text}' has the wrong length; {algorithm} has {length} digits.")
+        return cls(algorithm, match["digest"])
 
 
 @dataclass(frozen=True)
@@ -66,6 +84,8 @@ class ChecksumList:
 
     url: str
     keyring: str = ""
+    # The algorithm that the user has selected, or "".
+    algorithm: str = ""
 
     def __str__(self) -> str:
         return f"The checksum list {public_url(self.url)}"
@@ -187,6 +207,7 @@ class ImageRef:
             return cls.from_module_args(location, checksum, args)
         if source_type == "path" and not location.startswith("/"):
             raise ValidationError(f"path '{location}' must be an absolute path.")
+        location = location.strip() if source_type == "url" else location
         if source_type == "url" and not location.lower().startswith(_SCHEMES):
             raise ValidationError(f"url '{public_url(location)}' is not supported; use http://, https:// or file:///.")
         return cls(source_type, location, checksum, location if source_type == "path" else None)
@@ -195,10 +216,11 @@ class ImageRef:
 def _checksum_list(params: Mapping[str, Any]) -> ChecksumList | None:
     """Return the checksum list that is set, or None. Raise ValidationError if the keyring is invalid."""
     checksum, keyring = str(params.get("checksum") or ""), str(params.get("checksum_keyring") or "")
-    if not checksum.lower().startswith(_SCHEMES):
+    match = _LIST.fullmatch(checksum.strip())
+    if match is None:
         if keyring:
             raise ValidationError("checksum_keyring requires a checksum list; set checksum to its URL.")
         return None
     if keyring and not keyring.startswith("/"):
         raise ValidationError(f"checksum_keyring '{keyring}' must be an absolute path.")
-    return ChecksumList(checksum, keyring)
+    return ChecksumList(match["url"], keyring, (match["algorithm"] or "").lower())

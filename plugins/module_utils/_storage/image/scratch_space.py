@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import glob
+import math
 import os
 import shutil
 import tempfile
@@ -14,10 +15,12 @@ from contextlib import contextmanager
 
 from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
-from ..._core.units import MIB
+from ..._core.units import GIB, MIB
 
 # Bytes that stay free for other programs.
 _RESERVED = 64 * MIB
+# Zeros need no space, but time. A file can expand to the larger one of this size and this multiple of its own size.
+_ALWAYS_ALLOWED, _MAX_RATIO = 8 * GIB, 10_000
 
 
 @dataclass(frozen=True)
@@ -26,6 +29,20 @@ class ScratchSpace:
 
     path: str
     pool: int
+    # Maximum size of a file in bytes, including its holes.
+    max_size: float = math.inf
+
+    def for_content_of(self, path: str) -> ScratchSpace:
+        """Return the space for all that is unpacked from a file."""
+        return ScratchSpace(self.path, self.pool, max(_ALWAYS_ALLOWED, _MAX_RATIO * os.path.getsize(path)))
+
+    def check_expansion(self, label: str, size: int) -> None:
+        """Raise ValidationError if `size` bytes are too many for an unpacked file."""
+        if size > self.max_size:
+            raise ValidationError(
+                f"{label} expands to more than {_ALWAYS_ALLOWED // GIB} GiB and {_MAX_RATIO} times its size; if you "
+                "trust it, unpack it first."
+            )
 
     def available(self) -> int:
         """Return how many bytes an image can use, in both the directory and the pool."""
@@ -41,11 +58,13 @@ class ScratchSpace:
 
     def write(self, label: str, target: str, blocks: Iterable[bytes]) -> None:
         """Write blocks to a new sparse file. Raise ValidationError if they exceed the available space."""
-        limit, written = self.available(), 0
+        limit, written, size = self.available(), 0, 0
         try:
             with open(target, "xb") as file:
                 for block in _split(blocks):
-                    if block.count(0) == len(block):
+                    size += len(block)
+                    self.check_expansion(label, size)
+                    if block == bytes(len(block)):
                         file.seek(len(block), 1)
                         continue
                     written += len(block)

@@ -15,7 +15,7 @@ from ansible.module_utils.urls import open_url
 from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.timeout import call_with_timeout
-from ..image.image_ref import public_url
+from ..image.image_ref import public_url, request_url
 
 _CONTENT_RANGE = re.compile(r"bytes (\d+)-\d+/(\d+)")
 _PARTIAL, _RANGE_NOT_SATISFIABLE = 206, 416
@@ -52,7 +52,7 @@ def _request_range(url: str, offset: int, count: int, timeout: float) -> UrlRang
     headers = {"Range": f"bytes={offset}-{offset + count - 1}"}
     try:
         with open_url(
-            url, headers=headers, timeout=timeout, http_agent="kvmops.datacenter", decompress=False
+            request_url(url), headers=headers, timeout=timeout, http_agent="kvmops.datacenter", decompress=False
         ) as response:
             total_size = _total_size(response, display_url, offset)
             content = response.read(count)

@@ -24,6 +24,7 @@ from ..._storage.usage.trash import TEMPLATE, Deletion
 from ..._storage.usage.trash_changes import make_room
 from ..library.library import Template, descriptor_name, image_name
 from .disk_source import AnySource
+from .firmware import with_firmware
 from .shared_import import import_template, write_descriptor
 from .state import VolumeStamp
 
@@ -96,7 +97,7 @@ class ImportTemplate(Change):
             sha256=image.sha256,
             os=self.os,
             description=self.description,
-            defaults=self.defaults,
+            defaults=with_firmware(self.defaults, image.source),
             source=image.source,
         )
 

@@ -15,6 +15,7 @@ from ..._storage.image.image_ref import ImageRef, public_url
 from ..library.library import Template, check_schema_version
 from .changes import DescribeTemplate, ImportTemplate, RemoveTemplate, no_space
 from .disk_source import AnySource, DiskSource
+from .firmware import with_firmware
 from .spec import TemplateSpec
 from .state import TemplateState
 
@@ -188,8 +189,9 @@ def _plan_description(spec: TemplateSpec, template: Template) -> Plan:
         changed_values["os"] = spec.os or None
     if spec.description is not None:
         changed_values["description"] = spec.description or None
-    if spec.defaults is not None and not _same_defaults(spec.defaults, template.defaults):
-        changed_values["defaults"] = dict(spec.defaults)
+    defaults = None if spec.defaults is None else with_firmware(spec.defaults, template.source)
+    if defaults is not None and not _same_defaults(defaults, template.defaults):
+        changed_values["defaults"] = dict(defaults)
     after = replace(template, **changed_values)
     if after == template:
         return Plan(spec.label)

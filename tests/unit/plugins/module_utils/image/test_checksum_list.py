@@ -28,6 +28,16 @@ CHECKSUM_LIST = ChecksumList("https://me:secret@example.org/SHA256SUMS?token=sec
     ("text", "checksum"),
     [
         (f"{SHA256}  disk.raw\n{OTHER_SHA256}  other.raw\n", f"sha256:{SHA256}"),
+        (f"{SHA256}\n", f"sha256:{SHA256}"),
+        (f"{SHA512}  -\n", f"sha512:{SHA512}"),
+        (f"sha256:{SHA256}", f"sha256:{SHA256}"),
+        (f"{SHA256} disk.raw\r{OTHER_SHA256} other.raw", f"sha256:{SHA256}"),
+        (f"\ufeff{SHA256}\tdisk.raw", f"sha256:{SHA256}"),
+        (f"\\{SHA256}  out\\\\disk.raw", f"sha256:{SHA256}"),
+        (f"SHA2-512(disk.raw)= {SHA512}", f"sha512:{SHA512}"),
+        (f"SHA256 hash of disk.raw:\r\n{SHA256}\r\nCertUtil: completed.\r\n", f"sha256:{SHA256}"),
+        (f"Algorithm Hash Path\nSHA256    {SHA256}   C:\\out\\disk.raw", f"sha256:{SHA256}"),
+        (f"{OTHER_SHA256}  arm64/disk.raw\n{SHA256}  ./amd64/disk.raw\n", f"sha256:{SHA256}"),
         (f"{SHA256} *disk.raw\r\n", f"sha256:{SHA256}"),
         (f"{SHA256}  ./images/disk.raw\n", f"sha256:{SHA256}"),
         (f"{SHA512}  disk.raw\n", f"sha512:{SHA512}"),
@@ -39,7 +49,7 @@ CHECKSUM_LIST = ChecksumList("https://me:secret@example.org/SHA256SUMS?token=sec
     ],
 )
 def test_find_checksum(text: str, checksum: str) -> None:
-    assert str(find_checksum(CHECKSUM_LIST, text, "disk.raw")) == checksum
+    assert str(find_checksum(CHECKSUM_LIST, text, "/amd64/disk.raw")) == checksum
 
 
 @pytest.mark.parametrize(
@@ -50,6 +60,10 @@ def test_find_checksum(text: str, checksum: str) -> None:
         (f"{SHA256}  disk.raw.asc\n{SHA256}  xdisk.raw\n", "no SHA-256 or SHA-512 of disk.raw"),
         (f"{'a' * 32}  disk.raw\n", "no SHA-256 or SHA-512 of disk.raw"),
         (f"{SHA256[1:]}  disk.raw\n", "no SHA-256 or SHA-512 of disk.raw"),
+        (f"{'a' * 40}  disk.raw\n", "of disk.raw, only sha1"),
+        (f"{SHA256}\n{OTHER_SHA256}  other.raw", "no SHA-256 or SHA-512 of disk.raw"),
+        (f"{SHA256}\n{OTHER_SHA256}", "several checksums of disk.raw"),
+        (f"SHA3-256(disk.raw)= {SHA256}", "no SHA-256 or SHA-512 of disk.raw"),
         (f"MD5 (disk.raw) = {SHA256}\n", "no SHA-256 or SHA-512 of disk.raw"),
         (f"{SHA256}  a/disk.raw\n{OTHER_SHA256}  b/disk.raw\n", "several checksums of disk.raw"),
     ],
@@ -103,6 +117,27 @@ def test_unsigned_list_is_accepted_without_a_keyring(directory: Path, name: str)
     host = FakeGpgv()
     assert checksum_of(directory, host, "", name) == f"sha256:{SHA256}"
     assert host.commands == []
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "latin-1"])
+def test_encodings(directory: Path, encoding: str) -> None:
+    (directory / "SUMS").write_text(f"{SHA256}  my café.raw\n", encoding)
+    assert checksum_of(directory, FakeGpgv(), "", "my%20café.raw") == f"sha256:{SHA256}"
+
+
+@pytest.mark.parametrize(("prefix", "checksum"), [("sha256:", f"sha256:{SHA256}"), ("SHA512:", f"sha512:{SHA512}")])
+def test_algorithm_before_the_url_as_in_get_url(directory: Path, prefix: str, checksum: str) -> None:
+    (directory / "SUMS").write_text(f"{SHA256}  disk.raw\n{SHA512}  disk.raw\n")
+    origin = ImageRef.from_params({"url": "file:///disk.raw", "checksum": f"{prefix}file://{directory}/SUMS"})
+    assert origin is not None
+    assert str(resolve_checksum(NO_HOST, origin, str(directory)).checksum) == checksum
+
+
+@pytest.mark.parametrize("checksum", ["md5:https://me:secret@example.org/MD5", "ftp://example.org/SUMS?secret"])
+def test_unsupported_list_is_rejected_without_its_secrets(checksum: str) -> None:
+    with pytest.raises(ValidationError, match="checksum lists are only supported") as caught:
+        ImageRef.from_params({"url": "file:///disk.raw", "checksum": checksum})
+    assert "secret" not in str(caught.value)
 
 
 @pytest.mark.parametrize("suffix", [".gpg", ".asc", ".sign", ".sig"])

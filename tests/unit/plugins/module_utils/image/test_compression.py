@@ -9,6 +9,7 @@ import bz2
 import gzip
 import lzma
 import os
+import subprocess
 import zlib
 from collections.abc import Callable
 from pathlib import Path
@@ -26,15 +27,16 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.c
     peek,
     unpack,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.formats import image_format
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.scratch_space import ScratchSpace
 
 from tests.unit.plugins.module_utils.image.images import LABEL, qcow2, raw
+from tests.unit.plugins.module_utils.media.programs import local_host
 
 MIB = 1024**2
 # Data between holes, larger than one read.
 DISK = raw(510, b"\x55\xaa") + bytes(3 * MIB) + os.urandom(2 * MIB + 100) + bytes(MIB - 100)
 COMPRESS: dict[str, Callable[[bytes], bytes]] = {"gzip": gzip.compress, "bzip2": bz2.compress, "xz": lzma.compress}
-NO_HOST: Any = None
 
 
 class FakeZstd:
@@ -60,9 +62,10 @@ def _installed_programs(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(compression.shutil, "which", lambda program: f"/usr/bin/{program}")
 
 
-def unpack_image(tmp_path: Path, algorithm: str, content: bytes, host: Any = NO_HOST, free: int = 10 * MIB) -> Path:
+def unpack_image(tmp_path: Path, algorithm: str, content: bytes, host: Any = None, free: int = 10 * MIB) -> Path:
     (tmp_path / "packed").write_bytes(content)
     target = tmp_path / "unpacked"
+    host = host or local_host()
     unpack(host, LABEL, algorithm, str(tmp_path / "packed"), str(target), ScratchSpace(str(tmp_path), free), 60)
     return target
 
@@ -91,7 +94,7 @@ CORRUPTIONS: list[tuple[str, Callable[[bytes], bytes], str]] = [
     ("a byte is missing", lambda content: content[:-1], "truncated"),
     ("half of the file is missing", lambda content: content[: len(content) // 2], "truncated"),
     ("changed bytes", lambda content: content[:-1000] + b"\xff" * 900 + content[-100:], "cannot be unpacked"),
-    ("trailing data", lambda content: content + b"#!/bin/sh", "cannot be unpacked"),
+    ("a second stream is truncated", lambda content: content + content[:2], "truncated"),
 ]
 
 
@@ -104,6 +107,43 @@ def test_corrupt_or_truncated_file_is_rejected(
         unpack_image(tmp_path, algorithm, change(COMPRESS[algorithm](DISK)))
     assert str(caught.value).startswith(f"{LABEL} cannot be unpacked ({algorithm}: ")
     assert "\n" not in str(caught.value)
+
+
+SMALL = DISK[:200_000]
+
+
+@pytest.mark.parametrize("algorithm", ["gzip", "bzip2"])
+@pytest.mark.parametrize("rest", [b"\n", b"# fake certificate", bytes(70_000) + b"FWx0"], ids=len)
+def test_data_after_the_stream_is_ignored_with_a_warning(tmp_path: Path, algorithm: str, rest: bytes) -> None:
+    host = local_host()
+    assert unpack_image(tmp_path, algorithm, COMPRESS[algorithm](SMALL) + rest, host).read_bytes() == SMALL
+    assert [f"has other data after its {algorithm} stream" in warning for warning in host.warnings] == [True]
+
+
+def test_xz_rejects_data_after_the_stream_like_its_program(tmp_path: Path) -> None:
+    with pytest.raises(ValidationError, match="or unpack it with xz first"):
+        unpack_image(tmp_path, "xz", lzma.compress(SMALL) + b"# fake certificate")
+
+
+@pytest.mark.parametrize("command", ["pzstd -p 1", "zstd --long=30", "xz --format=lzma -0"])
+def test_output_of_programs(tmp_path: Path, command: str) -> None:
+    packed = subprocess.run([*command.split(), "-c"], input=SMALL, capture_output=True, check=True).stdout
+    assert unpack_image(tmp_path, image_format(LABEL, packed, len(packed)), packed).read_bytes() == SMALL
+
+
+def test_expansion_is_limited(tmp_path: Path) -> None:
+    (tmp_path / "packed").write_bytes(gzip.compress(SMALL + bytes(3 * MIB)))
+    scratch = ScratchSpace(str(tmp_path), 10 * MIB, MIB)
+    with pytest.raises(ValidationError, match="expands to more than 8 GiB and 10000 times its size"):
+        unpack(local_host(), LABEL, "gzip", str(tmp_path / "packed"), str(tmp_path / "unpacked"), scratch, 600)
+    assert scratch.for_content_of(str(tmp_path / "packed")).max_size == 8 * 1024 * MIB
+    os.truncate(tmp_path / "packed", MIB)
+    assert scratch.for_content_of(str(tmp_path / "packed")).max_size == 10_000 * MIB
+
+
+def test_peek_reads_several_streams() -> None:
+    btrfs = raw(0x10040, b"_BHRfS_M")
+    assert peek("gzip", gzip.compress(btrfs[:100]) + gzip.compress(btrfs[100:])) == btrfs
 
 
 def test_content_that_is_not_a_disk_is_rejected_early(tmp_path: Path) -> None:
@@ -133,7 +173,7 @@ def test_unpack_timeout(tmp_path: Path) -> None:
     (tmp_path / "packed").write_bytes(gzip.compress(DISK))
     scratch = ScratchSpace(str(tmp_path), 10 * MIB)
     with pytest.raises(WaitTimeoutError, match="raise 'timeout'"):
-        unpack(NO_HOST, LABEL, "gzip", str(tmp_path / "packed"), str(tmp_path / "unpacked"), scratch, 0)
+        unpack(local_host(), LABEL, "gzip", str(tmp_path / "packed"), str(tmp_path / "unpacked"), scratch, 0)
 
 
 def test_zstd_writes_to_a_pipe(tmp_path: Path) -> None:

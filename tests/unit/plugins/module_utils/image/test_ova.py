@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import gzip
 import hashlib
 import io
 import tarfile
@@ -17,7 +18,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.ova import extract_disk
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.scratch_space import ScratchSpace
 
-from tests.unit.plugins.module_utils.image.images import LABEL, qcow2, vmdk
+from tests.unit.plugins.module_utils.image.images import LABEL, vmdk
 
 MIB = 1024**2
 DISK = vmdk() + b"the disk" * 64
@@ -79,6 +80,92 @@ def test_only_the_disk_is_extracted(tmp_path: Path, files: dict[str, Any], tar_f
     assert sorted(file.name for file in tmp_path.iterdir()) == ["disk", "ova"]
 
 
+def named(href: str, attributes: str = "") -> bytes:
+    return OVF.replace('"vm-disk1.vmdk"', f'"{href}" {attributes}').encode()
+
+
+def with_manifest(line: str, encoding: str = "utf-8") -> dict[str, Any]:
+    return {**FILES, "vm.mf": line.format(hashlib.sha256(DISK).hexdigest()).encode(encoding)}
+
+
+DIRECTORY = (tarfile.DIRTYPE, "")
+CHUNKS = {"d.vmdk.000000000": DISK[:40_000], "d.vmdk.000000001": DISK[40_000:]}
+CHUNKED = named("d.vmdk", f'ovf:chunkSize="40000" ovf:size="{len(DISK)}"')
+MANIFESTS = {
+    "only the disk": with_manifest("SHA256(vm-disk1.vmdk)= {}"),
+    "OpenSSL 3": with_manifest("SHA2-256(./vm-disk1.vmdk)= {}\n"),
+    "sha256sum": with_manifest("{}  build/vm-disk1.vmdk\n"),
+    "UTF-16": with_manifest("SHA256 (vm%2Ddisk1.vmdk) = {}\r\n", "utf-16"),
+}
+EXPORTS: dict[str, dict[str, Any]] = {
+    **MANIFESTS,
+    "an encoded reference": {"My VM.ovf": named("My%20VM-disk1.vmdk"), "My VM-disk1.vmdk": DISK},
+    "a percent sign": {"vm.ovf": named("a%20b.vmdk"), "a%20b.vmdk": DISK},
+    "a name in Latin-1": {"vm.ovf": named("café.vmdk"), "caf\udce9.vmdk": DISK},
+    "tar of macOS": {"._vm.ovf": b"x", "vm.ovf": named("café.vmdk"), "cafe\u0301.vmdk": DISK},
+    "the entry ./": {"./": DIRECTORY, **FILES},
+    "a directory": {"vm": DIRECTORY, **{f"vm/{name}": content for name, content in FILES.items()}},
+    "chunks": {"vm.ovf": CHUNKED, **CHUNKS},
+    "a box for libvirt": {"metadata.json": b"{}", "Vagrantfile": b"", "box.img": DISK},
+    "a box for VirtualBox": {"include": DIRECTORY, "include/_Vagrantfile": b"", "metadata.json": b"{}", **FILES},
+}
+
+
+@pytest.mark.parametrize("files", EXPORTS.values(), ids=EXPORTS)
+def test_archives_of_exporters(tmp_path: Path, files: dict[str, Any]) -> None:
+    assert extract(tmp_path, create_ova(files)).read_bytes() == DISK
+
+
+@pytest.mark.parametrize("files", MANIFESTS.values(), ids=MANIFESTS)
+def test_every_manifest_is_verified(tmp_path: Path, files: dict[str, Any]) -> None:
+    with pytest.raises(ValidationError, match="does not match the digest of its manifest"):
+        extract(tmp_path, create_ova({**files, "vm-disk1.vmdk": DISK + b"x"}))
+
+
+def test_compressed_disk_is_verified_as_it_is_stored(tmp_path: Path) -> None:
+    disk = gzip.compress(DISK)
+    files = {**FILES, "vm-disk1.vmdk": disk, "vm.mf": manifest("sha1", disk=disk)}
+    assert extract(tmp_path, create_ova(files)).read_bytes() == disk
+
+
+def test_missing_last_chunk_is_rejected(tmp_path: Path) -> None:
+    with pytest.raises(ValidationError, match="does not contain the disk"):
+        extract(tmp_path, create_ova({"vm.ovf": CHUNKED, "d.vmdk.000000000": DISK[:40_000]}))
+
+
+def test_only_a_descriptor_replaces_the_end_of_the_archive(tmp_path: Path) -> None:
+    with pytest.raises(ValidationError, match="truncated between two files"):
+        extract(tmp_path, create_ova({"box.img": DISK}).rstrip(b"\0"))
+    archive = create_ova({"vm.ovf": OVF.encode(), "vm-disk1.vmdk": DISK})
+    assert extract(tmp_path, archive.rstrip(b"\0")).read_bytes() == DISK
+
+
+def with_hardware(xml: str) -> dict[str, Any]:
+    return {**FILES, "vm.ovf": OVF.replace("</Envelope>", f"<System xmlns:v='v'>{xml}</System></Envelope>").encode()}
+
+
+VMWARE = "<v:Config v:key='firmware' v:value='{}'/><v:Config v:key='bootOptions.efiSecureBootEnabled' v:value='{}'/>"
+
+
+@pytest.mark.parametrize(
+    ("files", "firmware"),
+    [
+        (FILES, ""),
+        (with_hardware(VMWARE.format("bios", "true")), ""),
+        (with_hardware(VMWARE.format("efi", "false")), "efi"),
+        (with_hardware(VMWARE.format("efi", "true")), "efi-secure-boot"),
+        (with_hardware("<v:Machine><Hardware><Firmware type='EFI64'/></Hardware></v:Machine>"), "efi"),
+        ({"box.img": DISK, "Vagrantfile": b"  libvirt.loader = '/usr/share/OVMF/OVMF_CODE.fd'"}, "efi"),
+        ({"box.img": DISK, "Vagrantfile": b"  # libvirt.loader = '/usr/share/OVMF/OVMF_CODE.fd'"}, ""),
+        ({"disk.vmdk": DISK, "vm.vmx": b'firmware = "efi"'}, "efi"),
+    ],
+)
+def test_firmware(tmp_path: Path, files: dict[str, Any], firmware: str) -> None:
+    (tmp_path / "ova").write_bytes(create_ova(files))
+    scratch = ScratchSpace(str(tmp_path), MIB)
+    assert extract_disk(LABEL, str(tmp_path / "ova"), str(tmp_path / "disk"), scratch, 600) == firmware
+
+
 LINK_TYPES = [tarfile.SYMTYPE, tarfile.LNKTYPE]
 TWO_DISKS = OVF.replace('diskId="empty"', 'diskId="d2" ovf:fileRef="file2"')
 XML_ENTITY = OVF.replace("?>", '?><!DOCTYPE x [<!ENTITY e SYSTEM "file:///etc/shadow">]>').replace(
@@ -89,14 +176,12 @@ BILLION_LAUGHS = OVF.replace("?>", '?><!DOCTYPE x [<!ENTITY a "ha"><!ENTITY b "&
 REJECTED_ARCHIVES: list[tuple[str, dict[str, Any], str]] = [
     ("parent directory", {**FILES, "../../etc/cron.d/x": b"* * * * *"}, "another directory"),
     ("absolute name", {**FILES, "/etc/cron.d/x": b"* * * * *"}, "another directory"),
-    ("a directory", {**FILES, "etc": (tarfile.DIRTYPE, "")}, "not a regular file"),
     ("..", {**FILES, "..": b""}, "another directory"),
     *((f"a link of type {kind!r}", {**FILES, "x": (kind, "/etc/shadow")}, "not a regular file") for kind in LINK_TYPES),
     ("a link as the disk", {**FILES, "vm-disk1.vmdk": (tarfile.SYMTYPE, "/etc/shadow")}, "not a regular file"),
     ("a device", {**FILES, "x": (tarfile.BLKTYPE, "")}, "not a regular file"),
     ("a pipe", {**FILES, "x": (tarfile.FIFOTYPE, "")}, "not a regular file"),
     ("many files", {**FILES, **{str(number): b"" for number in range(1000)}}, "contains more than 1000 files"),
-    ("no descriptor", {"vm-disk1.vmdk": DISK}, r"exactly one descriptor \(.ovf\), but contains none"),
     ("two descriptors", {**FILES, "b.ovf": OVF.encode()}, r"exactly one descriptor \(.ovf\), but contains 2"),
     (
         "two manifests",
@@ -117,13 +202,15 @@ REJECTED_ARCHIVES: list[tuple[str, dict[str, Any], str]] = [
         "does not contain the disk",
     ),
     (
-        "a compressed disk",
-        {**FILES, "vm.ovf": OVF.replace("<File ", '<File ovf:compression="gzip" ').encode()},
-        "compressed or split",
+        "missing chunks",
+        {**FILES, "vm.ovf": OVF.replace("<File ", '<File ovf:chunkSize="9" ').encode()},
+        "does not contain the disk",
     ),
-    ("pieces", {**FILES, "vm.ovf": OVF.replace("<File ", '<File ovf:chunkSize="9" ').encode()}, "compressed or split"),
     ("an entity", {**FILES, "vm.ovf": XML_ENTITY.encode()}, "document type declaration"),
     ("a billion laughs", {**FILES, "vm.ovf": BILLION_LAUGHS.encode()}, "document type declaration"),
+    ("deep XML", {**FILES, "vm.ovf": b"<a>" * 300 + b"</a>" * 300}, "more than 256 levels"),
+    ("a box with two disks", {"box_0.img": DISK, "box_1.img": DISK}, "exactly one disk file .*, but contains 2"),
+    ("no disk file", {"README": b""}, "exactly one disk file .*, but contains none"),
     ("no XML", {**FILES, "vm.ovf": b"<x>"}, "not XML"),
     ("a large descriptor", {**FILES, "vm.ovf": OVF.encode() + b" " * 9 * MIB}, "9 MiB"),
     (
@@ -136,14 +223,7 @@ REJECTED_ARCHIVES: list[tuple[str, dict[str, Any], str]] = [
         {**FILES, "vm.mf": manifest("sha1", ovf="x")},
         "contains 'vm.ovf', which does not match",
     ),
-    (
-        "a manifest without the disk",
-        {**FILES, "vm.mf": manifest("sha1").splitlines()[0]},
-        "contains 'vm-disk1.vmdk', which does not match",
-    ),
     ("an invalid manifest", {**FILES, "vm.mf": b"MD5(vm.ovf)= 00"}, "an invalid line"),
-    ("a qcow2", {**FILES, "vm-disk1.vmdk": qcow2()}, "is not a VMDK"),
-    ("a list of other files", {**FILES, "vm-disk1.vmdk": b"# Disk DescriptorFile\n".ljust(512)}, "has the format VMDK"),
 ]
 
 

@@ -52,6 +52,9 @@ KNOWN_DIGESTS = {"sha256": DIGEST}
 class FakeHost:
     """A host whose qemu-img writes a fixed result."""
 
+    def __init__(self) -> None:
+        self.warnings: list[str] = []
+
     def run_unchecked(self, command: list[str]) -> tuple[int, str, str]:
         if "convert" in command:
             Path(command[-1]).write_bytes(CONVERTED)
@@ -76,7 +79,7 @@ class Server(BaseHTTPRequestHandler):
         """Discard the message."""
 
     def do_GET(self) -> None:
-        if self.path == "/missing":
+        if self.path == "/missing" or "%25" in self.path:
             self.send_error(404, "Not Found")
             return
         self.send_response(200)
@@ -252,7 +255,7 @@ def test_file_that_is_compressed_twice_is_rejected_during_unpacking(
     monkeypatch.setattr(image_info, "peek", lambda _compression, _header: b"")
     source = inspect_origin(origin(file, source_type="path", file=file), None, tmp_path)
     with (
-        pytest.raises(ValidationError, match="contains a gzip file"),
+        pytest.raises(ValidationError, match="is compressed again"),
         prepared_image(HOST, source, str(tmp_path), FREE_SPACE, 60),
     ):
         raise AssertionError("the image was used")
@@ -311,3 +314,10 @@ def test_download_requires_free_space(
     ):
         raise AssertionError("the image was used")
     assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.parametrize("path", ["/my disk.raw", "/my%20disk.raw", "/café.raw?name=a b", "/disk.raw\n"])
+def test_url_as_it_is_typed(web: str, tmp_path: Path, path: str) -> None:
+    image = ImageRef.from_params({"url": f"{web}{path}", "checksum": DIGEST})
+    assert image is not None
+    assert download(image, str(tmp_path / "file"), ScratchSpace(str(tmp_path), FREE_SPACE), 600) == KNOWN_DIGESTS

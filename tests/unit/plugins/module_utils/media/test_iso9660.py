@@ -11,9 +11,10 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.i
     IsoImage,
     read_iso,
 )
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
+from tests.unit.damage import many_examples
 from tests.unit.plugins.module_utils.media.discs import (
     BIOS_AND_EFI,
     SECTOR,
@@ -126,7 +127,7 @@ def test_only_two_parts_are_read() -> None:
     assert reads == [(DESCRIPTORS_OFFSET, 16 * SECTOR), (20 * SECTOR, SECTOR)]
 
 
-@settings(max_examples=100)
+@many_examples
 @given(
     offset=st.integers(16 * SECTOR, 21 * SECTOR), damage=st.binary(min_size=1, max_size=64), keep=st.integers(0, SIZE)
 )
