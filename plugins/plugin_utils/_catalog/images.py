@@ -10,11 +10,10 @@ from difflib import get_close_matches
 from pathlib import Path
 from typing import Any
 
-import yaml
-
 from ...module_utils._core.arguments import argument_errors
-from ...module_utils._core.errors import KvmError, ValidationError
+from ...module_utils._core.errors import ValidationError
 from .._entries import check_entries, template_options
+from .document import read_document
 
 Entry = Mapping[str, Any]
 Catalog = Mapping[str, Entry]
@@ -48,14 +47,7 @@ def _catalog_files(directory: Path) -> list[Path]:
 
 
 def _read(file: Path) -> Catalog:
-    try:
-        content = yaml.safe_load(file.read_text(encoding="utf-8"))
-    except OSError as error:
-        raise KvmError(f"Image catalog {file} cannot be read ({error.strerror}); check its permissions.") from error
-    except (yaml.YAMLError, UnicodeDecodeError) as error:
-        raise ValidationError(
-            f"Image catalog {file} is not valid YAML ({' '.join(str(error).split())}); correct the file."
-        ) from error
+    content = read_document(file)
     if not isinstance(content, Mapping):
         raise ValidationError(f"Image catalog {file} has no images; it must be a dictionary of images by name.")
     for name, entry in content.items():

@@ -165,3 +165,25 @@ def test_catalog_of_the_role_uses_libosinfo_names() -> None:
     assert "debian12" in shipped
     assert [name for name, entry in shipped.items() if entry["os"] != name] == []
     assert [name for name, entry in shipped.items() if not entry["url"].startswith("https://")] == []
+
+
+@pytest.mark.parametrize("version", ["24.10", "2026-09-01", "010", "1_0", "2026-13-45"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_names_and_versions_stay_as_they_are_written(tmp_path: Path, version: str, encoding: str) -> None:
+    text = f"{version}:\r\n  url: {URL}\r\n  version: {version}\r\n  defaults: {{vcpus: 2}}\r\n"
+    (tmp_path / "caf\udce9.yml").write_text(text, encoding)
+    assert read_catalog([tmp_path]) == {version: {"url": URL, "version": version, "defaults": {"vcpus": 2}}}
+
+
+LIMITS = {
+    "size": ("#" * 2**20 + "\n", "more than 1 MiB"),
+    "levels": ("[" * 51 + "]" * 51, "more than 50 levels"),
+    "aliases": ("a0: &a0 x\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}, *a{n}]\n" for n in range(40)), "aliases expand"),
+    "cycle": ("a: &a {defaults: *a}", "aliases expand"),
+}
+
+
+@pytest.mark.parametrize(("text", "message"), LIMITS.values(), ids=LIMITS)
+def test_limits(tmp_path: Path, text: str, message: str) -> None:
+    with pytest.raises(AnsibleLookupError, match=message):
+        LookupModule(DataLoader()).run([str(create_catalog(tmp_path, a_yml=text))], {})
