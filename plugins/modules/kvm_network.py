@@ -225,7 +225,8 @@ options:
         type: dict
         suboptions:
           ranges:
-            description: Ranges of dynamic addresses. They must not overlap. Set it to V([]) to remove all ranges.
+            description: Ranges of dynamic addresses. They must not overlap. Set it to V([]) to remove all ranges. A
+              range keeps the lease time of the range that it replaces.
             type: list
             elements: dict
             suboptions:
@@ -238,7 +239,8 @@ options:
                 type: str
                 required: true
           hosts:
-            description: Static address assignments. Set it to V([]) to remove all assignments.
+            description: Static address assignments. Set it to V([]) to remove all assignments. Several assignments
+              with one name take effect after a restart of the network.
             type: list
             elements: dict
             suboptions:
@@ -267,7 +269,8 @@ options:
         type: list
         elements: str
       hosts:
-        description: DNS records in addition to the names of the guests. Set it to V([]) to remove them.
+        description: DNS records in addition to the names of the guests. Set it to V([]) to remove them. Records can
+          share a name or an address.
         type: list
         elements: dict
         suboptions:

@@ -49,9 +49,15 @@ def addresses_in(network: Any) -> Iterator[tuple[str, Any]]:
     for node in network.iterchildren("ip"):
         address = node.get("address")
         if address:
-            width = "128" if ":" in address else "32"
-            interface = ipaddress.ip_interface(f"{address}/{node.get('prefix') or node.get('netmask') or width}")
-            yield str(interface), node
+            yield str(ipaddress.ip_interface(f"{address}/{_prefix(address, node)}")), node
+
+
+def _prefix(address: str, node: Any) -> str:
+    """Return the prefix or netmask of an address, or the default of libvirt (virSocketAddrGetIPPrefix)."""
+    ip = ipaddress.ip_address(address)
+    by_class = 8 if ip.packed[0] < 128 else 16 if ip.packed[0] < 192 else 24
+    default = 0 if ip.is_unspecified else 64 if ip.version == 6 else by_class
+    return str(node.get("prefix") or node.get("netmask") or default)
 
 
 def address_position(network: Any, cidr: str) -> int:
@@ -116,8 +122,7 @@ class Destination(Field):
     """The subnet of a route, such as "192.0.2.0/24"."""
 
     def parse(self, text: str, node: Any) -> Any:
-        prefix = node.get("prefix") or node.get("netmask")
-        return str(ipaddress.ip_network(f"{text}/{prefix}" if prefix else text))
+        return str(ipaddress.ip_network(f"{text}/{_prefix(text, node)}", strict=False))
 
     def write(self, node: Any, value: Any) -> None:
         _set_address(node, value)

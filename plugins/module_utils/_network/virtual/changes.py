@@ -16,9 +16,9 @@ from ..._core.plan import NOW, Change, PlanEntry
 from ..._libvirt.changes import Start
 from ..._libvirt.objects import inactive_xml
 from ..._xml.fields import PropertyChange
-from ..._xml.xml import parse_xml, to_xml
+from ..._xml.xml import parse_xml, remove_element, to_xml
 from .addresses import address_position
-from .entries import HOST, NAME, RANGE, Entry, entry_node, find_node
+from .entries import HOST, NAME, RANGE, Entry, dns_selectors, entry_node, find_node, nodes_of, parent_node
 from .guest_ports import connect_ports
 from .spec import NetworkSpec
 from .state import NETWORKS
@@ -114,6 +114,8 @@ class UpdateEntry(Change):
     live: bool = False
     config: bool = True
     when: str = NOW
+    # virNetworkUpdate would reject the change of the persistent definition.
+    redefines: bool = False
 
     @property
     def summary(self) -> str:
@@ -129,15 +131,26 @@ class UpdateEntry(Change):
     def apply(self, host: Hypervisor) -> None:
         """Update the persistent definition, then the active network (virNetworkUpdate)."""
         network = NETWORKS.require(host, self.name)
-        if self.config:
+        if self.config and self.redefines:
+            host.connection.networkDefineXML(to_xml(self._edited(parse_xml(inactive_xml(network)))))
+        elif self.config:
             self._update(network, parse_xml(inactive_xml(network)), _CONFIG)
         if self.live and network.isActive():
             self._update(network, parse_xml(network.XMLDesc(0)), _LIVE)
 
     def _update(self, network: Any, xml: Any, flag: int) -> None:
         position = address_position(xml, self.entry.address) if self.entry.address else -1
-        node = self._node(xml)
-        network.update(_COMMANDS[self.command], _SECTIONS[self.entry.section], position, to_xml(node), flag)
+        selectors = dns_selectors(xml, self.entry) if (self.command, self.entry.section) == (REMOVE, NAME) else None
+        for node in selectors or [self._node(xml)]:
+            network.update(_COMMANDS[self.command], _SECTIONS[self.entry.section], position, to_xml(node), flag)
+
+    def _edited(self, xml: Any) -> Any:
+        if self.command == REMOVE:
+            for node in nodes_of(xml, self.entry):
+                remove_element(node)
+        else:
+            parent_node(xml, self.entry).append(self._node(xml))
+        return xml
 
     def _node(self, xml: Any) -> Any:
         """Return the new element of the entry. If the entry changes, other content of its element is preserved."""

@@ -180,13 +180,12 @@ class Forwarders(Field):
         return tuple(sorted(child.get("addr") for child in self._forwarders(node))) or None
 
     def write(self, node: Any, value: Any) -> None:
-        """Replace the forwarders."""
+        """Replace the forwarders. Those that stay keep their other attributes, such as a port."""
+        existing = {child.get("addr"): child for child in self._forwarders(node)}
         for child in self._forwarders(node):
             remove_element(child)
-        if value:
-            dns = self.path.make(node)
-            for position, address in enumerate(value):
-                dns.insert(position, etree.Element("forwarder", addr=address))
+        for position, address in enumerate(value or ()):
+            self.path.make(node).insert(position, existing.get(address, etree.Element("forwarder", addr=address)))
 
     def normalize(self, value: Any) -> Any:
         """Return the sorted addresses without duplicates."""

@@ -72,7 +72,7 @@ def host_interfaces(host: Hypervisor) -> HostInterfaces:
     """Return the interfaces of the host, or none for remote hypervisors."""
     if not _is_local(host) or not os.path.exists(_ROUTES):
         return HostInterfaces()
-    with open(_ROUTES, encoding="ascii") as routes:
+    with open(_ROUTES, encoding="utf-8", errors="surrogateescape") as routes:
         return HostInterfaces(frozenset(os.listdir(_INTERFACES)), parse_routes(routes))
 
 

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from copy import deepcopy
 from typing import Any
 
@@ -15,11 +15,10 @@ from ..._core.plan import NEXT_BOOT, NOW, Change, Plan
 from ..._libvirt.changes import MakePersistent, SetAutostart, Start, Stop, Undefine
 from ..._xml.fields import PropertyChange
 from ..._xml.xml import to_xml
-from .addresses import addresses_in
 from .changes import DefineNetwork, EditNetwork, Restart
 from .definition import Definition, own_bridge
-from .entries import Entry, entry_node, read_entries
-from .entry_plan import plan_entries
+from .entries import Entry, entry_node, parent_node, read_entries
+from .entry_plan import needs_restart, plan_entries, with_children
 from .guest_ports import Port
 from .host_interfaces import HostInterfaces
 from .live_plan import RESTART_EFFECT, check_restart, live_updates, pending_changes, plan_ports
@@ -54,6 +53,7 @@ def plan_network(
     if spec.state == "inactive" and current.active and vms.running:
         raise ValidationError(_in_use_message(spec, "stopped", vms.running))
     config, edits = _edited(spec, current, others, interfaces)
+    spec = with_children(spec, config, current.config)
     if current.active and spec.state != "inactive":
         plan = _plan_running(spec, current, config, edits, ports)
     else:
@@ -82,17 +82,20 @@ def _plan_running(
     """Return the plan of a network that is active before and after it."""
     updates, live = live_updates(spec, config, current.live)
     pending = pending_changes(spec, config, live)
+    # If libvirt cannot update one entry, all of them wait, because they may exchange addresses.
+    is_deferred = spec.apply == "next_boot" or needs_restart(spec, live)
+    if is_deferred:
+        steps = plan_entries(spec, config, live, NEXT_BOOT)
+        pending += [f"{step.summary} {RESTART_EFFECT}" for step in steps if step.live]
     restarts = bool(pending) and spec.apply == "restart"
     when = NOW if spec.apply == "restart" else NEXT_BOOT
     removed, updated = _removed_entries(current.config, config), {update.option for update in updates}
     changes: list[Change] = [EditNetwork(spec.name, edits, spec, when, removed, updated)] if edits else []
-    changes += plan_entries(spec, config, None if restarts or spec.apply == "next_boot" else live, when)
+    changes += plan_entries(spec, config, None if restarts or is_deferred else live, when)
     connect, waiting = plan_ports(spec, config if restarts else live, ports, restarts)
     if restarts:
         check_restart(spec.name, config, live, ports)
         return Plan(spec.name, [*changes, Restart(spec.name), *connect], waiting)
-    if spec.apply == "next_boot":
-        pending += [f"{step.summary} {RESTART_EFFECT}" for step in plan_entries(spec, config, live, when) if step.live]
     return Plan(spec.name, [*changes, *updates, *connect], pending + waiting)
 
 
@@ -166,18 +169,11 @@ def new_config(spec: NetworkSpec) -> Any:
     config = etree.Element("network")
     etree.SubElement(config, "name").text = spec.name
     Definition.edit(config, {"mode": "nat", **spec.definition})
-    address_nodes = dict(addresses_in(config))
     for entry in spec.entries:
-        _parent_node(config, address_nodes, entry).append(entry_node(entry))
+        parent_node(config, entry).append(entry_node(entry))
     if spec.custom:
         spec.custom.edit(config)
     return config
-
-
-def _parent_node(config: Any, address_nodes: Mapping[str, Any], entry: Entry) -> Any:
-    node, tag = (address_nodes[entry.address], "dhcp") if entry.address else (config, "dns")
-    parent = node.find(tag)
-    return etree.SubElement(node, tag) if parent is None else parent
 
 
 def _autostart(spec: NetworkSpec, current: bool) -> list[Change]:

@@ -19,7 +19,7 @@ from ..._xml.field_types import Mac, PatternText
 from ..._xml.fields import PropertyChange
 from .addresses import ip_text, is_host_address
 from .definition import Definition, dns_name
-from .entries import HOST, NAME, RANGE, Entry, dhcp_host, dhcp_range, dns_host
+from .entries import HOST, NAME, RANGE, Entry, dhcp_host, dhcp_range, dns_host, merged
 
 STATES = ("present", "active", "inactive", "absent")
 
@@ -100,7 +100,7 @@ def _spec(name: str, params: Mapping[str, Any]) -> NetworkSpec:
             _add_dhcp(address, entry.get("dhcp") or {}, entries, managed)
     if dns.get("hosts") is not None:
         managed.add((NAME, ""))
-        entries += [_dns_host(host) for host in dns["hosts"]]
+        entries += merged(_dns_host(host) for host in dns["hosts"])
     _check_unique(entries)
     _check_dhcp_subnets(entries)
     _check_ranges(entries)
