@@ -46,7 +46,7 @@ def test_import_from_path(lab: Lab, template: RunModule) -> None:
     assert plan(template(**options)) == plan(template(**options, check=True)) == []
 
     assert files(lab) == ["web+1.template.json", "web+1.template.qcow2"]
-    assert lab.exec("h1", "stat", "-c", "%a", *[f"{PATH}/{name}" for name in files(lab)]).split() == ["444", "444"]
+    assert lab.exec("h1", "stat", "-c", "%a", *[f"{PATH}/{name}" for name in files(lab)]).split() == ["644", "444"]
     assert sha256(lab, f"{PATH}/web+1.template.qcow2") == sha256(lab, f"{IMAGES}/disk.qcow2")
     facts = result["template"]
     assert (facts["version"], facts["os"], facts["capacity"]) == ("1", "debian12", 8 * MIB)

@@ -93,6 +93,10 @@ class Modules:
                 usage.write(f"module {module}\n")
         return result
 
+    def as_user(self, user: str, host: str, module: str, /, **args: Any) -> dict[str, Any]:
+        """Return the result of a module that runs as another user than root."""
+        return self._run(host, module, args, become=True, become_method="su", become_flags="-l", become_user=user)
+
     def kill(self, host: str, module: str, seconds: float, /, **args: Any) -> None:
         """Run a module of this collection, and kill it after some seconds if it still runs."""
         self._server(host).request(module, args, killed_after=seconds)

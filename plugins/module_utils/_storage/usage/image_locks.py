@@ -15,6 +15,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from hashlib import sha256
 
+from .file_modes import writable_by_owner
+
 # Byte range that QEMU and virtlockd lock. Source:
 # https://gitlab.com/qemu-project/qemu/-/blob/master/block/file-posix.c.
 _FLOCK = "hhqqi4x"
@@ -91,7 +93,8 @@ def _refuses_lock(path: str) -> bool:
     try:
         if not stat.S_ISREG(os.stat(path).st_mode):
             return False
-        file = os.open(path, os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
+        with writable_by_owner(path):
+            file = os.open(path, os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
     except FileNotFoundError:
         return False
     try:

@@ -14,16 +14,18 @@ killed, or is still running on any host. Only the image of a killed import is re
 
 from __future__ import annotations
 
+import errno
 import time
 from contextlib import ExitStack
 from typing import Any
 
 from ..._core.errors import ConflictError, KvmError, ValidationError
-from ..._core.hypervisor import NO_STORAGE_VOL, Hypervisor, lookup_or_none
+from ..._core.hypervisor import NO_STORAGE_VOL, SYSTEM_ERROR, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt
 from ..._libvirt.streams import sha256_of_volume
 from ..._storage.image.image_info import PreparedImage
 from ..._storage.usage.changes import volume_xml
+from ..._storage.usage.file_modes import set_writable, writable_by_owner
 from ..._storage.usage.gate import delete_volumes, overwrite_volume
 from ..._storage.usage.image_locks import held_image
 from ..._storage.usage.in_use import image_use
@@ -34,7 +36,7 @@ from .state import VolumeStamp, read_current, template_pool, volume_stamp
 
 # Seconds in which the image of a running import changes.
 _GROWTH_INTERVAL = 5
-_READ_ONLY = "0444"
+_READ_ONLY, _WRITABLE = "0444", "0644"
 
 
 def check_not_importing(host: Hypervisor, pool: str, name: str, version: str, image: VolumeStamp) -> None:
@@ -64,16 +66,32 @@ def import_template(host: Hypervisor, template: Template, image: PreparedImage, 
             write_descriptor(host, template)
             return
         _delete_leftover(host, template, volume.path())
-    volume = _create(host, pool, template.image, image.size, template.label)
+    try:
+        _write_template(host, pool, template, image, _READ_ONLY)
+    except _UploadDenied:
+        _write_template(host, pool, template, image, _WRITABLE)
+
+
+class _UploadDenied(Exception):
+    """libvirtd cannot write to its own read-only file: it does not run as root, or the export has root_squash."""
+
+
+def _write_template(host: Hypervisor, pool: Any, template: Template, image: PreparedImage, mode: str) -> None:
+    """Write a new image, and then its descriptor. libvirt cannot change the mode of a volume after its creation."""
+    volume = _create(host, pool, template.image, image.size, template.label, mode)
     with ExitStack() as lock:
         lock.enter_context(held_image(volume.path() if host.is_local else ""))
         try:
             fill_volume_from(host, volume, image.path, image.size)
-        except (KvmError, libvirt.libvirtError):
+        except (KvmError, libvirt.libvirtError) as error:
             # An incomplete image only uses space, for example in a full pool.
             lock.close()
             delete_volumes(host, [f"{template.pool}/{template.image}"])
+            if mode == _READ_ONLY and _is_denied(error):
+                raise _UploadDenied from error
             raise
+        if host.is_local:
+            set_writable(volume.path(), False)
         # libvirt detected the format as raw until now.
         refresh(pool)
         volume = host.volume(pool, template.image)
@@ -83,6 +101,13 @@ def import_template(host: Hypervisor, template: Template, image: PreparedImage, 
                 "written data; run the task again."
             )
         write_descriptor(host, template)
+
+
+def _is_denied(error: Any) -> bool:
+    return not isinstance(error, KvmError) and (error.get_error_code(), error.get_int1()) == (
+        SYSTEM_ERROR,
+        errno.EACCES,
+    )
 
 
 def _delete_leftover(host: Hypervisor, template: Template, path: str) -> None:
@@ -107,10 +132,10 @@ def _has_content(host: Hypervisor, volume: Any, image: PreparedImage) -> bool:
     return sha256_of_volume(host, volume, image.size) == image.sha256
 
 
-def _create(host: Hypervisor, pool: Any, volume: str, size: int, label: str) -> Any:
+def _create(host: Hypervisor, pool: Any, volume: str, size: int, label: str, mode: str) -> Any:
     """Return a new empty volume. Raise ConflictError if it already exists (virStorageVolCreateXML)."""
     try:
-        return create_volume(host, pool.name(), volume_xml(volume, size, "raw", allocation=0, mode=_READ_ONLY))
+        return create_volume(host, pool.name(), volume_xml(volume, size, "raw", allocation=0, mode=mode))
     except ConflictError:
         raise _conflict_error(label) from None
     except libvirt.libvirtError:
@@ -137,7 +162,9 @@ def write_descriptor(host: Hypervisor, template: Template) -> None:
     content = template.to_json()
     volume = host.volume(pool, template.descriptor)
     if volume is None:
-        volume = _create(host, pool, template.descriptor, len(content), template.label)
-    overwrite_volume(host, volume, content.ljust(int(volume.info()[1])))
+        volume = _create(host, pool, template.descriptor, len(content), template.label, _WRITABLE)
+    # Earlier releases created descriptors read-only.
+    with writable_by_owner(volume.path() if host.is_local else ""):
+        overwrite_volume(host, volume, content.ljust(int(volume.info()[1])))
     refresh(pool)
     host.invalidate("templates")

@@ -175,7 +175,7 @@ def test_image_and_descriptor_are_written_read_only(pool: Pool, host: Hypervisor
     put(host, prepared)
     assert {name: (volume.content, volume.mode) for name, volume in pool.volumes.items()} == {
         IMAGE: (CONTENT, "0444"),
-        DESCRIPTOR: (TEMPLATE.to_json(), "0444"),
+        DESCRIPTOR: (TEMPLATE.to_json(), "0644"),
     }
 
 
