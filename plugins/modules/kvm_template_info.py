@@ -216,6 +216,7 @@ def main() -> None:
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
         templates = read_templates(host, *(module.params[name] for name in ("names", "used_by", "outdated_vms")))
         report(apply_query("templates", list(map(with_behind, templates)), module.params["query"]))
+        report({"warnings": host.warnings})
 
 
 if __name__ == "__main__":

@@ -48,7 +48,7 @@ options:
     default: present
   capacity:
     description:
-      - Virtual size of the volume, such as V(20GiB).
+      - Virtual size of the volume, such as V(20GiB). If the format or the pool rounds it up, that is not a difference.
       - For a new volume, defaults to the capacity of its O(backing), O(source), or O(src).
     type: str
   format:

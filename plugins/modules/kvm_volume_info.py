@@ -177,7 +177,7 @@ def main() -> None:
     module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
         volumes = read_volumes(host, module.params["pool"], module.params["names"])
-        report(apply_query("volumes", volumes, module.params["query"]))
+        report({**apply_query("volumes", volumes, module.params["query"]), "warnings": host.warnings})
 
 
 if __name__ == "__main__":

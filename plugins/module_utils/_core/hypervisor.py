@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import errno
+import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, Callable
@@ -14,7 +16,7 @@ from .check_mode import AssumedObjects
 from .errors import KvmError, NotFoundError, ValidationError, WaitTimeoutError
 from .libs import libvirt
 from .other_hosts import TRASH_DAYS, OtherHosts
-from .text import printable
+from .text import escape_surrogates, printable
 
 # virErrorNumber, https://libvirt.org/html/libvirt-virterror.html. These are numbers because this module is also
 # imported on hosts without libvirt-python.
@@ -30,6 +32,10 @@ NO_NWFILTER = 62
 NO_SECRET = 66
 NO_DOMAIN_SNAPSHOT = 72
 
+# Authentication failed, was canceled, or is unavailable (polkit without an agent); access is denied.
+_NOT_AUTHORIZED = (45, 79, 94, 88)
+_BECOME = "set 'become: true'"
+
 _ERRORS: dict[int, tuple[type[KvmError], str]] = {
     8: (ValidationError, "libvirt rejected a value"),
     27: (ValidationError, "libvirt rejected the XML"),
@@ -44,7 +50,7 @@ _ERRORS: dict[int, tuple[type[KvmError], str]] = {
     68: (WaitTimeoutError, "another operation on the object did not finish in time; run the task again"),
     84: (ValidationError, "the operation is not supported by this hypervisor"),
     86: (KvmError, "the guest agent does not respond; check that qemu-guest-agent is running in the guest"),
-    88: (KvmError, "access is denied; check the user's permissions on this hypervisor"),
+    88: (KvmError, f"access is denied; {_BECOME}, or check the user's permissions on this hypervisor"),
 }
 
 _QEMU_ENDED = "the VM's QEMU process has ended; see its log in /var/log/libvirt/qemu"
@@ -88,14 +94,22 @@ def libvirt_errors(operation: str) -> Iterator[None]:
         yield
     except libvirt.libvirtError as error:
         raise from_libvirt_error(error, operation) from error
+    except SystemError as error:
+        # libvirt-python cannot decode a message that has a file name which is not UTF-8.
+        if not isinstance(error.__cause__, UnicodeDecodeError):
+            raise
+        message = printable(" ".join(error.__cause__.object.decode("utf-8", "surrogateescape").split()))
+        raise KvmError(f"{operation}: the name of a file is not UTF-8; rename it (libvirt: {message}).") from error
 
 
 def lookup_or_none(lookup: Callable[[str], Any], name: str, not_found: int, attempts: int = 3) -> Any | None:
     """Return the result of `lookup(name)`, or None if libvirt returns the error code `not_found`.
 
     An error without a code is retried. If Python's garbage collector frees a libvirt object before libvirt-python reads
-    the last error, libvirt has already reset that error.
+    the last error, libvirt has already reset that error. A file name that is not UTF-8 cannot be looked up.
     """
+    if escape_surrogates(name) != name:
+        return None
     try:
         return lookup(name)
     except libvirt.libvirtError as error:
@@ -237,14 +251,31 @@ def connect(uri: str, run: Run | None = None) -> Iterator[Hypervisor]:
         connection = libvirt.open(uri)
     except libvirt.libvirtError as error:
         message = " ".join(str(error).split())
+        if _is_denied(uri, error):
+            raise KvmError(
+                f"This user has no permission for the hypervisor '{uri}'; {_BECOME}, or add the user to the group "
+                f"libvirt (libvirt: {message})."
+            ) from error
         raise KvmError(
             f"The hypervisor '{uri}' is unreachable; check the URI, that libvirtd (or virtqemud) is running, and your "
             f"permissions (libvirt: {message})."
         ) from error
     try:
         yield Hypervisor(connection, uri, run)
+    except PermissionError as error:
+        name = printable(str(error.filename or "a file"))
+        raise KvmError(
+            f"This user has no permission for {name} ({error.strerror}); {_BECOME}, or correct the permissions."
+        ) from error
     finally:
         connection.close()
+
+
+def _is_denied(uri: str, error: Any) -> bool:
+    """Return whether the system daemon of this machine rejects a user other than root."""
+    code = error.get_error_code()
+    is_denied = code in _NOT_AUTHORIZED or (code == SYSTEM_ERROR and error.get_int1() == errno.EACCES)
+    return is_denied and ":///system" in uri and os.geteuid() != 0
 
 
 def host_of(uri: str) -> str:

@@ -14,10 +14,9 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import NO_STORAGE_VOL, NO_SUPPORT, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt
-from ..._xml.xml import parse_xml
 from ..image.image_ref import public_url
 from ..osinfo.media import OsMedium, identify_medium
-from ..usage.state import VolumeState, active_pools, default_if_stopped, listed_volumes, parse_volume, refresh
+from ..usage.state import VolumeState, active_pools, default_if_stopped, described_volume, listed_volumes, refresh
 from .iso9660 import IsoImage
 from .readers import Medium, at_path, at_url, in_volume
 
@@ -53,7 +52,9 @@ def read_media(host: Hypervisor, query: MediaQuery) -> tuple[list[dict[str, Any]
     warnings: list[str] = []
     media = [*_of_pools(host, query.pools, warnings), *_of_paths(host, query.paths), *_of_urls(query)]
     systems = _systems(media, warnings)
-    return [facts_of(medium, systems.get(index)) for index, medium in enumerate(media)], list(dict.fromkeys(warnings))
+    return [facts_of(medium, systems.get(index)) for index, medium in enumerate(media)], list(
+        dict.fromkeys([*warnings, *host.warnings])
+    )
 
 
 def _of_pools(host: Hypervisor, names: Sequence[str] | None, warnings: list[str]) -> list[Medium]:
@@ -64,7 +65,7 @@ def _of_pools(host: Hypervisor, names: Sequence[str] | None, warnings: list[str]
 
 def _of_pool(host: Hypervisor, pool: Any, warnings: list[str]) -> Iterator[Medium]:
     default_if_stopped(partial(refresh, pool), None)
-    for volume in listed_volumes(pool):
+    for volume in listed_volumes(host, pool):
         medium = _medium_or_warning(host, pool.name(), volume, warnings)
         if medium:
             yield medium
@@ -93,8 +94,7 @@ def _of_volume(host: Hypervisor, pool: str, volume: Any) -> Medium | None:
 
 
 def _volume_state_or_none(pool: str, volume: Any) -> VolumeState | None:
-    xml = lookup_or_none(lambda _name: str(volume.XMLDesc()), volume.name(), NO_STORAGE_VOL)
-    return parse_volume(pool, parse_xml(xml)) if xml else None
+    return lookup_or_none(partial(described_volume, volume=volume), pool, NO_STORAGE_VOL)
 
 
 def _of_paths(host: Hypervisor, paths: Sequence[str]) -> list[Medium]:

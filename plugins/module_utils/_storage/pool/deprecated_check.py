@@ -40,7 +40,7 @@ def _run_in_pool(
     marks = [mark for mark in params["marks"] if mark["pool"] == name]
     if not takes_marks:
         if step == "read":
-            result["volumes"][name] = volume_names(pool)
+            result["volumes"][name] = volume_names(host, pool)
     elif step == "write":
         probe = write_probe(host, pool, read_only=False, dry_run=False)
         if "error" in probe:

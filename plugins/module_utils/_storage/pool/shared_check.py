@@ -27,7 +27,7 @@ from ..usage.changes import volume_xml
 from ..usage.gate import delete_volumes
 from ..usage.markers import MARKER_BYTES, PROBE
 from ..usage.new_volumes import create_volume, fill_volume
-from ..usage.state import active_pools, refresh
+from ..usage.state import active_pools, listed_names, refresh
 from ..usage.trash import TRASH
 
 # Older probes, in seconds, were left by interrupted runs.
@@ -83,7 +83,7 @@ def write_probe(host: Hypervisor, pool: Any, read_only: bool, dry_run: bool) -> 
     try:
         with libvirt_errors(f"Pool '{name}' on {first_host} {problem}"):
             if is_listed:
-                probe["volumes"] = volume_names(pool)
+                probe["volumes"] = volume_names(host, pool)
             elif not dry_run:
                 probe["name"] = f"kvmops-check.{int(time.time())}.{secrets.token_hex(8)}"
                 # QEMU may have another user ID on each host.
@@ -124,10 +124,12 @@ def _definition(pool: Any) -> dict[str, str]:
     return {"type": tree.get("type"), "target": tree.findtext("target/path") or "none"}
 
 
-def volume_names(pool: Any) -> list[str]:
+def volume_names(host: Hypervisor, pool: Any) -> list[str]:
     """Refresh a pool, and return the names of its volumes, without probes and the trash."""
     refresh(pool)
-    return sorted(name for name in pool.listVolumes() if name not in (TRASH, RECORDS) and not PROBE.fullmatch(name))
+    return sorted(
+        name for name in listed_names(host, pool) if name not in (TRASH, RECORDS) and not PROBE.fullmatch(name)
+    )
 
 
 def _error(host: Hypervisor, pool: Any, probe: Probe, timeout: float) -> str:
@@ -164,7 +166,7 @@ def _compare(host: Hypervisor, pool: Any, probe: Probe, timeout: float) -> None:
 
 def is_same_storage(host: Hypervisor, pool: Any, probe: Probe) -> bool:
     """Return whether a pool contains a probe, or the volumes that the probe lists."""
-    volumes = volume_names(pool)
+    volumes = volume_names(host, pool)
     if "name" not in probe:
         # In check mode, there are only lists of the pools without probes.
         return volumes == probe.get("volumes", volumes)
@@ -194,7 +196,7 @@ def remove_probe(host: Hypervisor, pool: Any, probe: str) -> None:
     Other hosts may do this at the same time. Network file systems report that with various errors.
     """
     refresh(pool)
-    for name in pool.listVolumes():
+    for name in listed_names(host, pool):
         match = PROBE.fullmatch(name)
         if match and (name == probe or int(match["since"]) + _STALE_AFTER < time.time()):
             try:

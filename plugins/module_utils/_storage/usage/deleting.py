@@ -17,6 +17,7 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, connect, libvirt_errors
 from ..._core.other_hosts import OtherHosts, trash_days
 from ..._core.plan import Plan
+from ..._core.text import printable
 from .trash import MIN_FREE_PERCENT, directory_of, free_without_trash, space_of, warn_without_trash, why_no_trash
 from .trash_changes import make_room, tidy
 
@@ -39,7 +40,7 @@ def connect_for_deletions(module: AnsibleModule) -> Iterator[Hypervisor]:
             thread.join(_TIDY_SECONDS)
         finally:
             for warning in dict.fromkeys(host.warnings):
-                module.warn(warning)
+                module.warn(printable(warning))
 
 
 def _review(host: Hypervisor, dry_run: bool, plan: Plan) -> None:

@@ -20,9 +20,8 @@ from urllib.parse import urlsplit
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._libvirt.domains import all_domain_xml
-from ..._xml.xml import parse_xml
 from .identity import Identities, path_of
-from .state import VolumeState, parse_volume
+from .state import VolumeState, described_volume
 
 _ATTRIBUTE = "user.kvmops.format"
 # Only this collection creates volumes with this suffix, always as qcow2.
@@ -89,7 +88,7 @@ def confirmed_format(host: Hypervisor, volume: VolumeState, requested: str | Non
 
 def detected_format(volume: Any) -> str:
     """Return the format that libvirt has detected for a virStorageVol, and in which it opens the volume."""
-    return _format_of(parse_volume("", parse_xml(volume.XMLDesc())))
+    return _format_of(described_volume("", volume))
 
 
 def _format_of(volume: VolumeState) -> str:

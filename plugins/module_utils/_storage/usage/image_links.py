@@ -15,9 +15,8 @@ from typing import Any
 
 from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
-from ..._xml.xml import parse_xml
 from ..image.image import QCOW2_MAGIC
-from .state import parse_volume
+from .state import described_volume
 
 # Formats without references to other files.
 STANDALONE_FORMATS = frozenset({"raw", "iso", "luks", "vdi", "vpc", "vhdx", "dmg", "bochs", "cloop", "dir"})
@@ -55,7 +54,11 @@ def links_of(host: Hypervisor, path: str, image_format: str) -> list[Link]:
         if image_format in ("", "qcow2"):
             is_qcow2 = head.startswith(QCOW2_MAGIC)
             return [_resolved(path, link) for link in _qcow2_links(file, head)] if is_qcow2 else []
-    return list(_links_by_qemu(host, path, image_format))
+    links = list(_links_by_qemu(host, path, image_format))
+    # qemu-img replaces the bytes of a name that are not UTF-8.
+    if any("\ufffd" in link.path and not os.path.lexists(link.path) for link in links):
+        raise OSError(f"the name of the backing image of {path} is not UTF-8")
+    return links
 
 
 def backing_of(host: Hypervisor, path: str, image_format: str) -> Link | None:
@@ -66,7 +69,7 @@ def backing_of(host: Hypervisor, path: str, image_format: str) -> Link | None:
         # Only qemu-img tells a backing file from a data file.
         return next(_links_by_qemu(host, path, image_format), None) if links_of(host, path, image_format) else None
     volume = host.volume_at(path)
-    backing = parse_volume("", parse_xml(volume.XMLDesc())).backing if volume else None
+    backing = described_volume("", volume).backing if volume else None
     return Link(backing.path, backing.format) if backing else None
 
 

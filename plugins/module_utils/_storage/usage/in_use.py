@@ -27,7 +27,7 @@ from .image_links import STANDALONE_FORMATS, Link, links_of
 from .image_locks import is_open_elsewhere
 from .named_images import Location, NamedDisk, NamedImages, named_images
 from .pool_files import PoolFiles, read_pools
-from .state import parse_volume
+from .state import described_volume
 
 OPEN_ELSEWHERE = "another program that has it open, such as a VM on another host"
 
@@ -280,13 +280,12 @@ class ImageUse:
     def _links_by_libvirt(self, path: str) -> list[Link]:
         try:
             volume = self._host.volume_at(path)
-            text = volume.XMLDesc() if volume else ""
+            state = described_volume("", volume) if volume else None
         except libvirt.libvirtError as error:
             raise OSError(str(error)) from error
-        if not text:
+        if state is None:
             raise OSError(f"{path} is not a volume of an active pool")
-        backing = parse_volume("", parse_xml(text)).backing
-        return [Link(backing.path, backing.format)] if backing else []
+        return [Link(state.backing.path, state.backing.format)] if state.backing else []
 
     def _directory_entry(self, volume: str) -> str:
         """Return a key for a volume that is the same in all pools with the same directory.

@@ -21,7 +21,7 @@ from ..._core.libs import libvirt
 from ..._libvirt.pool_types import DIRECTORIES
 from ..._xml.xml import parse_xml
 from .image_links import Link
-from .state import volumes_in
+from .state import all_volumes, volumes_in
 
 
 @dataclass(frozen=True)
@@ -61,7 +61,7 @@ def _read_pool(host: Hypervisor, pool: Any) -> PoolFiles:
     # libvirt rejects a refresh while it builds a volume. The last known state is used then.
     with suppress(libvirt.libvirtError):
         pool.refresh()
-    volumes = list(volumes_in(pool))
+    volumes = list(volumes_in(pool, all_volumes(pool)))
     links = {
         volume.path: Link(volume.backing.path, volume.backing.format) if volume.backing else None for volume in volumes
     }

@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+import math
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 from functools import partial
 from typing import Any, Callable, TypeVar
 
@@ -13,6 +15,8 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import NO_STORAGE_POOL, NO_STORAGE_VOL, OPERATION_INVALID, Hypervisor, lookup_or_none
 from ..._core.libs import etree, libvirt
+from ..._core.text import first_invalid_char, printable
+from ..._core.units import KIB
 from ..._core.wait import wait_for
 from ..._libvirt.pool_types import POOL_TYPES
 from ..._libvirt.record_store import RECORDS
@@ -72,6 +76,13 @@ class VolumeState:
     physical: int = 0
     # The format was detected from the first bytes of the image, which a guest may have written. See `formats`.
     guessed: bool = False
+    # The unit in which the pool allocates block devices, or 0.
+    extent: int = 0
+
+    def has_capacity(self, size: int) -> bool:
+        """Return whether this is the capacity that a volume gets for `size` bytes. libvirt passes KiB to qemu-img."""
+        is_exact = self.format in _RAW_FORMATS and not self.encrypted
+        return 0 <= self.capacity - size < (self.extent or (1 if is_exact else KIB))
 
 
 def refresh(pool: Any) -> None:
@@ -132,7 +143,44 @@ def volume_state(pool: str, volume: Any) -> VolumeState | None:
     # virStorageVolGetInfo updates the XML, which otherwise dates from the last refresh.
     if lookup_or_none(lambda _name: volume.info(), volume.name(), NO_STORAGE_VOL) is None:
         return None
-    return parse_volume(pool, parse_xml(volume.XMLDesc()))
+    state = described_volume(pool, volume)
+    return replace(state, extent=_extent(volume, state)) if state.path.startswith("/dev/") else state
+
+
+def _extent(volume: Any, state: VolumeState) -> int:
+    """Return the unit of a logical volume or a ZFS volume, or 0.
+
+    libvirt reports neither. All sizes in a volume group are multiples of its extent, and a block of ZFS has at most
+    128 KiB by default.
+    """
+    pool = volume.storagePoolLookupByVolume()
+    pool_type = parse_xml(pool.XMLDesc()).get("type")
+    if pool_type != "logical":
+        return 128 * KIB if pool_type == "zfs" else 0
+    divisor = math.gcd(state.capacity, *pool.info()[1:])
+    return divisor & -divisor
+
+
+def described_volume(pool: str, volume: Any) -> VolumeState:
+    """Return the state of a virStorageVol as of the last refresh. Its paths are those that `os` uses for the files.
+
+    libvirt writes file names into the XML as they are, even if they are not UTF-8, or not allowed in XML. Latin-1
+    takes any byte through the parser.
+    """
+    try:
+        xml = volume.XMLDesc().encode()
+    except UnicodeDecodeError as error:
+        xml = error.object
+    state = parse_volume(pool, parse_xml(xml.decode("latin-1")))
+    if xml.isascii():
+        return state
+    backing = state.backing and replace(state.backing, path=_from_latin1(state.backing.path))
+    secret = state.secret and _from_latin1(state.secret)
+    return replace(state, name=_from_latin1(state.name), path=_from_latin1(state.path), backing=backing, secret=secret)
+
+
+def _from_latin1(text: str) -> str:
+    return text.encode("latin-1").decode("utf-8", "surrogateescape")
 
 
 def parse_volume(pool: str, tree: Any) -> VolumeState:
@@ -240,25 +288,58 @@ def active_volumes(host: Hypervisor) -> Iterator[VolumeState]:
     """
     refresh_active_pools(host)
     for pool in active_pools(host):
-        yield from volumes_in(pool)
+        yield from volumes_in(pool, listed_volumes(host, pool))
 
 
-def volumes_in(pool: Any) -> Iterator[VolumeState]:
-    """Yield the volumes of a pool as of its last refresh. Yield nothing if the pool was stopped."""
-    for volume in listed_volumes(pool):
-        xml = lookup_or_none(_xml_reader(volume), volume.name(), NO_STORAGE_VOL)
-        if xml:
-            yield parse_volume(pool.name(), parse_xml(xml))
+def volumes_in(pool: Any, volumes: Iterable[Any]) -> Iterator[VolumeState]:
+    """Yield the state of virStorageVol objects as of the last refresh, except for those that no longer exist."""
+    states = (
+        lookup_or_none(partial(described_volume, volume=volume), pool.name(), NO_STORAGE_VOL) for volume in volumes
+    )
+    yield from filter(None, states)
 
 
-def listed_volumes(pool: Any) -> list[Any]:
-    """Return the virStorageVol objects of a pool, without the directories of the trash and of the records."""
+def all_volumes(pool: Any) -> list[Any]:
+    """Return the virStorageVol objects of a pool, without the directories of the trash and of the records.
+
+    Return nothing if the pool was stopped.
+    """
     volumes: list[Any] = default_if_stopped(pool.listAllVolumes, [])
-    return [volume for volume in volumes if volume.name() not in (TRASH, RECORDS)]
+    return [volume for volume in volumes if _name_of(volume) not in (TRASH, RECORDS)]
 
 
-def _xml_reader(volume: Any) -> Callable[[str], str]:
-    return lambda _name: str(volume.XMLDesc())
+def listed_volumes(host: Hypervisor, pool: Any) -> list[Any]:
+    """Return those of `all_volumes` that options and domain XML can name. Add a warning if there are others."""
+    volumes = all_volumes(pool)
+    _warn_about_names(host, pool, map(_name_of, volumes))
+    return [volume for volume in volumes if not first_invalid_char(_name_of(volume))]
+
+
+def listed_names(host: Hypervisor, pool: Any) -> list[str]:
+    """Return the names of `listed_volumes`, and of the directories that it omits (virStoragePoolListVolumes)."""
+    try:
+        names = pool.listVolumes()
+    except UnicodeDecodeError:
+        names = list(map(_name_of, pool.listAllVolumes()))
+    _warn_about_names(host, pool, names)
+    return [name for name in names if not first_invalid_char(name)]
+
+
+def _name_of(volume: Any) -> str:
+    try:
+        return str(volume.name())
+    except UnicodeDecodeError as error:
+        return error.object.decode("utf-8", "surrogateescape")
+
+
+def _warn_about_names(host: Hypervisor, pool: Any, names: Iterable[str]) -> None:
+    invalid = sorted(filter(first_invalid_char, names))
+    if invalid:
+        warning = (
+            f"Pool '{pool.name()}' has files whose names are not valid UTF-8 text, such as "
+            f"'{printable(invalid[0])}'. They are not listed as volumes; rename them, for example with convmv."
+        )
+        host.warnings += [] if warning in host.warnings else [warning]
 
 
 def default_if_stopped(read: Callable[[], Result], default: Result) -> Result:

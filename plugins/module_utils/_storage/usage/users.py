@@ -11,7 +11,7 @@ from ..._core.hypervisor import Hypervisor
 from ..._libvirt.domains import all_domain_xml, running_domain_xml
 from .identity import Identities
 from .in_use import image_use
-from .state import active_volumes
+from .state import active_pools, all_volumes, refresh_active_pools, volumes_in
 
 
 def volume_in_use_by(host: Hypervisor, path: str) -> list[str]:
@@ -22,7 +22,10 @@ def volume_in_use_by(host: Hypervisor, path: str) -> list[str]:
 def pool_in_use_by(host: Hypervisor, pool: str) -> list[str]:
     """Return the sorted names of the VMs on this host that use volumes of a pool."""
     use = image_use(host)
-    users = {user for volume in active_volumes(host) if volume.pool == pool for user in use.known_users(volume.path)}
+    refresh_active_pools(host)
+    found = (active for active in active_pools(host) if active.name() == pool)
+    volumes = (volume for active in found for volume in volumes_in(active, all_volumes(active)))
+    users = {user for volume in volumes for user in use.known_users(volume.path)}
     return sorted(user for user in users if "/" not in user)
 
 

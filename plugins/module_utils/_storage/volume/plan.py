@@ -142,7 +142,7 @@ def _check_existing(spec: VolumeSpec, current: VolumeState, context: VolumeConte
 
 
 def _plan_resize(spec: VolumeSpec, current: VolumeState, context: VolumeContext) -> list[Change]:
-    if spec.capacity is None or not spec.resize or spec.capacity == current.capacity:
+    if spec.capacity is None or not spec.resize or current.has_capacity(spec.capacity):
         return []
     check_resize_support(f"Volume '{spec.ref}'", spec.ref.pool, context.pool_type)
     if spec.capacity < current.capacity:
@@ -209,9 +209,14 @@ def _check_volume_support(spec: VolumeSpec, image_format: str, context: VolumeCo
     check_volume_support(f"Volume '{spec.ref}'", spec.ref.pool, context.pool_type, image_format)
 
 
+def _capacity_with(spec: VolumeSpec, origin: VolumeState) -> int:
+    """Return the capacity of a volume with a backing or source, which may have been rounded from the same size."""
+    return origin.capacity if spec.capacity is None or origin.has_capacity(spec.capacity) else spec.capacity
+
+
 def _create_empty_or_linked(spec: VolumeSpec, context: VolumeContext) -> Change:
     origin = context.origin
-    capacity = spec.capacity or (origin.capacity if origin else None)
+    capacity = _capacity_with(spec, origin) if origin else spec.capacity
     if capacity is None:
         raise ValidationError(f"Volume '{spec.ref}' does not exist; set capacity, source, backing, or src.")
     if context.backing_writer:
@@ -246,7 +251,7 @@ def _clone(spec: VolumeSpec, source: VolumeRef, context: VolumeContext) -> Chang
             f"Volume '{spec.ref}' cannot be copied from {source} while VM '{context.backing_writer}' writes to it, "
             "because the copy would be inconsistent; shut down the VM first."
         )
-    capacity = spec.capacity or origin.capacity
+    capacity = _capacity_with(spec, origin)
     if capacity < origin.capacity:
         raise ValidationError(
             f"Volume '{spec.ref}' is smaller than its source; set capacity to {format_size(origin.capacity)} or more."

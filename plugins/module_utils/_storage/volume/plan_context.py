@@ -19,7 +19,7 @@ from ..usage.changes import secret_key
 from ..usage.formats import known_format, opened_as, read_as
 from ..usage.in_use import image_use
 from ..usage.pool_volumes import type_of_pool
-from ..usage.state import VolumeState, assumed_volume, find_volume, is_assumed, pool_free, read_volume
+from ..usage.state import VolumeState, assumed_volume, find_volume, is_assumed, pool_free, read_volume, volume_state
 from ..usage.users import disk_of_running, owner_of, writer_of
 from .download import Destination
 from .incomplete import is_incomplete
@@ -64,7 +64,9 @@ def holds_image(host: Hypervisor, spec: VolumeSpec, image: ImageRef) -> bool:
     if volume is None:
         return False
     physical_size = _physical_size(volume)
-    if physical_size != image.size and (spec.capacity is None or physical_size < image.size):
+    state = volume_state(spec.ref.pool, volume) if physical_size > image.size else None
+    is_rounded = state is not None and physical_size - image.size < state.extent
+    if physical_size < image.size or (physical_size > image.size and spec.capacity is None and not is_rounded):
         return False
     return sha256_of_volume(host, volume, image.size) == image.sha256
 
@@ -151,7 +153,7 @@ def _templates(host: Hypervisor, current: VolumeState) -> list[str]:
 def _affects_users(spec: VolumeSpec, current: VolumeState) -> bool:
     """Return whether the plan could affect the users of a volume. Otherwise, they are not determined."""
     replaced = spec.source or spec.image
-    resized = spec.capacity not in (None, current.capacity)
+    resized = spec.capacity is not None and not current.has_capacity(spec.capacity)
     return bool(spec.state == "absent" or spec.sparsify or replaced or resized)
 
 

@@ -20,7 +20,7 @@ from ..usage.changes import require_volume, volume_xml
 from ..usage.gate import delete_volumes, unused
 from ..usage.measuring import Measure, qemu_img
 from ..usage.new_volumes import convert_into, create_volume
-from ..usage.state import read_volume, refresh, volume_state
+from ..usage.state import listed_names, read_volume, refresh, volume_state
 from ..usage.trash_changes import make_room
 from ..usage.users import volume_in_use_by
 
@@ -42,7 +42,7 @@ def incomplete_copies(host: Hypervisor, pool: str, name: str) -> list[str]:
     """
     active = host.require_active_pool(pool)
     pattern = re.compile(re.escape(name) + r"\.sparse-[0-9a-f]{8}\.(incomplete|unfinished)")
-    matches = sorted(found for found in active.listVolumes() if pattern.fullmatch(found))
+    matches = sorted(found for found in listed_names(host, active) if pattern.fullmatch(found))
     states = [state for state in (read_volume(host, pool, found) for found in matches) if state is not None]
     return [state.name for state in states if not volume_in_use_by(host, state.path)]
 

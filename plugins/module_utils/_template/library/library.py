@@ -24,7 +24,7 @@ from ..._core.hypervisor import NO_STORAGE_VOL, Hypervisor
 from ..._core.libs import libvirt
 from ..._core.units import format_size
 from ..._libvirt.streams import download_bytes
-from ..._storage.usage.state import active_pools, pool_path, refresh_active_pools
+from ..._storage.usage.state import active_pools, listed_names, pool_path, refresh_active_pools
 
 DESCRIPTOR = ".template.json"
 IMAGE = ".template.qcow2"
@@ -58,7 +58,7 @@ class Template:
     # Default options of kvm_vm for VMs with this template.
     defaults: Mapping[str, Any] = field(default_factory=dict)
     # Source of the image: digests by algorithm ("sha256", "sha512"), and "url" without secrets; "iso" for an
-    # installation medium.
+    # installation medium; "firmware" for an appliance that needs UEFI.
     source: Mapping[str, str] = field(default_factory=dict)
     form: int = SCHEMA_VERSION
     # Keys of newer versions of the collection, which are preserved.
@@ -195,7 +195,7 @@ def templates_of(host: Hypervisor, pool: Any) -> Iterator[Template]:
     A descriptor without an image is a template that has lost its image, because the descriptor is created last and
     deleted first.
     """
-    for name in sorted(name for name in pool.listVolumes() if name.endswith(DESCRIPTOR)):
+    for name in sorted(name for name in listed_names(host, pool) if name.endswith(DESCRIPTOR)):
         volume = host.volume(pool, name)
         if volume is not None:
             image = f"{os.path.dirname(volume.path())}/{name[: -len(DESCRIPTOR)]}{IMAGE}"
@@ -268,7 +268,7 @@ def _has_new_version(host: Hypervisor, name: str) -> bool:
         folder = pool_path(host, pool.name()) if host.is_local else ""
         files = os.listdir(folder) if os.path.isdir(folder) else ()
         versions = {file for file in files if file.startswith(f"{name}+") and file.endswith(DESCRIPTOR)}
-        if not versions <= {*pool.listVolumes()}:
+        if not versions <= {*listed_names(host, pool)}:
             return True
     return False
 

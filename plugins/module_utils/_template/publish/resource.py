@@ -58,7 +58,7 @@ def _with_version(host: Hypervisor, spec: TemplateSpec) -> TemplateSpec:
     """Return the spec with a version: if none is set, the only existing one."""
     if spec.version is not None or is_assumed(host, spec.pool):
         return spec
-    versions = versions_in(template_pool(host, spec.pool), spec.name)
+    versions = versions_in(host, template_pool(host, spec.pool), spec.name)
     if len(versions) > 1:
         raise ValidationError(
             f"Template '{spec.name}' has the versions {', '.join(versions)} in pool '{spec.pool}'; set version."

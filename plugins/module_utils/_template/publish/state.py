@@ -14,7 +14,7 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import NO_STORAGE_VOL, Hypervisor, lookup_or_none
 from ..._libvirt.streams import download_bytes
 from ..._storage.usage.in_use import image_use
-from ..._storage.usage.state import free_space, pool_path, refresh
+from ..._storage.usage.state import free_space, listed_names, pool_path, refresh
 from ..._xml.xml import parse_xml
 from ..library.library import DESCRIPTOR, IMAGE, Template, descriptor_name, image_name, read_descriptor
 
@@ -109,9 +109,9 @@ def volume_stamp(volume: Any) -> VolumeStamp | None:
     )
 
 
-def versions_in(pool: Any, name: str) -> list[str]:
+def versions_in(host: Hypervisor, pool: Any, name: str) -> list[str]:
     """Return the versions of a template in a pool, sorted, including incomplete ones."""
-    suffixes = {volume[len(name) + 1 :] for volume in pool.listVolumes() if volume.startswith(f"{name}+")}
+    suffixes = {volume[len(name) + 1 :] for volume in listed_names(host, pool) if volume.startswith(f"{name}+")}
     return sorted(
         {
             suffix[: -len(extension)]
