@@ -213,13 +213,13 @@ def _growth(
     if volume is None or "size" not in disk.extra:
         return []
     size = disk.extra["size"]
+    if volume.has_capacity(size):
+        return []
     if size < volume.capacity:
         raise ValidationError(
             f"VM '{vm}': disk {disk.name} cannot shrink from {format_size(volume.capacity)} to {format_size(size)}, "
             "because this would destroy data; set its current size or a larger one."
         )
-    if size == volume.capacity:
-        return []
     check_resize_support(f"VM '{vm}': disk {disk.name}", volume.pool, context.pool_type(volume.pool))
     _check_overcommit(vm, disk, volume.pool, size - volume.capacity, context)
     return [ResizeVolume(volume.pool, volume.name, volume.capacity, size, volume.format, running=running)]
