@@ -68,6 +68,12 @@ def test_boot_from_web_server(vm: Vm, url: str) -> None:
     assert not vm.domain.isActive()
 
 
+@pytest.mark.parametrize("name", ["my café.iso", "my%20caf%C3%A9.iso"])
+def test_url_with_a_space(vm: Vm, run_module: Modules, url: str, name: str) -> None:
+    assert run_module(vm.host, "kvm_media_info", urls=[f"{url}/{name}"])["media"][0]["volume_id"] == "BOOT"
+    vm.ensure_idempotent(**BARE, cdroms=[{"url": f"{url}/{name}"}], state="paused")
+
+
 def test_template_from_medium(vm: Vm, run_module: Modules, url: str) -> None:
     name, images = f"{vm.name}-inst", "/var/lib/libvirt/images"
     iso, log = f"{vm.name}-alpine.iso", f"{images}/{vm.name}-serial.log"

@@ -70,6 +70,9 @@ class Server(BaseHTTPRequestHandler):
     def part(self):
         if self.path.startswith("/stall"):
             time.sleep(600)
+        if "%25" in self.path:
+            self.send_error(404, "the path is encoded twice")
+            return b""
         asked = re.fullmatch(r"bytes=(\\d+)-(\\d*)", self.headers.get("Range") or "")
         first = int(asked[1]) if asked else 0
         last = min(int(asked[2]) if asked and asked[2] else len(content), len(content) - 1)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, ClassVar
-from urllib.parse import urlsplit
+from urllib.parse import quote, unquote, urlsplit
 
 from ...._core.errors import KvmError, ValidationError
 from ...._core.libs import etree, libvirt
@@ -136,9 +136,12 @@ class ReadAhead(HttpOption, Bytes):
 def _url_source(url: str) -> Any:
     """Return the source element of a URL. Source: https://libvirt.org/formatdomain.html (disk, type network)."""
     parts = urlsplit(url)
-    source = etree.Element("source", {"protocol": parts.scheme, "name": parts.path.lstrip("/")})
+    # libvirt percent-encodes the name, but not the query.
+    name = unquote(parts.path, errors="surrogateescape")
+    name = name if name.isprintable() else parts.path
+    source = etree.Element("source", {"protocol": parts.scheme, "name": name.lstrip("/")})
     if parts.query:
-        source.set("query", parts.query)
+        source.set("query", parts.query.replace(" ", "%20"))
     port = str(parts.port or PORTS[parts.scheme])
     etree.SubElement(source, "host", {"name": parts.hostname or "", "port": port})
     return source
@@ -150,8 +153,9 @@ def _url_of(source: Any) -> str:
     name, port = (host.get("name", ""), host.get("port")) if host is not None else ("", None)
     server = f"[{name}]" if ":" in name else name
     is_default_port = port in (None, str(PORTS.get(protocol)))
+    path = quote(source.get("name", "").lstrip("/"), "/:@!$&'()*+,;=")
     query = f"?{source.get('query')}" if source.get("query") else ""
-    return f"{protocol}://{server}{'' if is_default_port else f':{port}'}/{source.get('name', '').lstrip('/')}{query}"
+    return f"{protocol}://{server}{'' if is_default_port else f':{port}'}/{path}{query}"
 
 
 def _canonical(url: str) -> str:
