@@ -27,8 +27,9 @@ from ..usage.changes import volume_xml
 from ..usage.gate import delete_volumes
 from ..usage.markers import MARKER_BYTES, PROBE
 from ..usage.new_volumes import create_volume, fill_volume
-from ..usage.state import active_pools, listed_names, refresh
+from ..usage.state import active_pools, refresh
 from ..usage.trash import TRASH
+from ..usage.volume_names import listed_names
 
 # Older probes, in seconds, were left by interrupted runs.
 _STALE_AFTER = 600

@@ -16,6 +16,7 @@ from functools import partial
 from typing import Any
 
 from ..._core.hypervisor import Hypervisor
+from ..._core.text import escape_surrogates
 from ..._libvirt.pool_types import DIRECTORIES
 from ..._xml.xml import parse_xml
 from .image_names import read_mounts, server_name, shared_name
@@ -62,7 +63,8 @@ class Identities:
 
     def shared(self, path: str) -> str:
         """Return the name of an image that is the same on all hosts, or "" if it is not on shared storage."""
-        return shared_name(path, self._mounts) if self._local else ""
+        # Other hosts send these names in their results, which are valid UTF-8.
+        return escape_surrogates(shared_name(path, self._mounts)) if self._local else ""
 
 
 def _local_key(path: str) -> str:

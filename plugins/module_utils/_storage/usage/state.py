@@ -15,13 +15,14 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import NO_STORAGE_POOL, NO_STORAGE_VOL, OPERATION_INVALID, Hypervisor, lookup_or_none
 from ..._core.libs import etree, libvirt
-from ..._core.text import first_invalid_char, printable
+from ..._core.text import first_invalid_char
 from ..._core.units import KIB
 from ..._core.wait import wait_for
 from ..._libvirt.pool_types import POOL_TYPES
 from ..._libvirt.record_store import RECORDS
 from ..._xml.xml import parse_xml
 from .trash import TRASH, directory_of, free_without_trash
+from .volume_names import name_of, warn_about_names
 
 # Errors of a refresh while libvirt builds a volume in the pool; 1 is VIR_ERR_INTERNAL_ERROR.
 _BUSY = (1, OPERATION_INVALID)
@@ -305,41 +306,14 @@ def all_volumes(pool: Any) -> list[Any]:
     Return nothing if the pool was stopped.
     """
     volumes: list[Any] = default_if_stopped(pool.listAllVolumes, [])
-    return [volume for volume in volumes if _name_of(volume) not in (TRASH, RECORDS)]
+    return [volume for volume in volumes if name_of(volume) not in (TRASH, RECORDS)]
 
 
 def listed_volumes(host: Hypervisor, pool: Any) -> list[Any]:
     """Return those of `all_volumes` that options and domain XML can name. Add a warning if there are others."""
     volumes = all_volumes(pool)
-    _warn_about_names(host, pool, map(_name_of, volumes))
-    return [volume for volume in volumes if not first_invalid_char(_name_of(volume))]
-
-
-def listed_names(host: Hypervisor, pool: Any) -> list[str]:
-    """Return the names of `listed_volumes`, and of the directories that it omits (virStoragePoolListVolumes)."""
-    try:
-        names = pool.listVolumes()
-    except UnicodeDecodeError:
-        names = list(map(_name_of, pool.listAllVolumes()))
-    _warn_about_names(host, pool, names)
-    return [name for name in names if not first_invalid_char(name)]
-
-
-def _name_of(volume: Any) -> str:
-    try:
-        return str(volume.name())
-    except UnicodeDecodeError as error:
-        return error.object.decode("utf-8", "surrogateescape")
-
-
-def _warn_about_names(host: Hypervisor, pool: Any, names: Iterable[str]) -> None:
-    invalid = sorted(filter(first_invalid_char, names))
-    if invalid:
-        warning = (
-            f"Pool '{pool.name()}' has files whose names are not valid UTF-8 text, such as "
-            f"'{printable(invalid[0])}'. They are not listed as volumes; rename them, for example with convmv."
-        )
-        host.warnings += [] if warning in host.warnings else [warning]
+    warn_about_names(host, pool, map(name_of, volumes))
+    return [volume for volume in volumes if not first_invalid_char(name_of(volume))]
 
 
 def default_if_stopped(read: Callable[[], Result], default: Result) -> Result:

@@ -20,9 +20,10 @@ from ..usage.changes import require_volume, volume_xml
 from ..usage.gate import delete_volumes, unused
 from ..usage.measuring import Measure, qemu_img
 from ..usage.new_volumes import convert_into, create_volume
-from ..usage.state import listed_names, read_volume, refresh, volume_state
+from ..usage.state import read_volume, refresh, volume_state
 from ..usage.trash_changes import make_room
 from ..usage.users import volume_in_use_by
+from ..usage.volume_names import listed_names
 
 _PLACEHOLDER_BYTES = 512
 

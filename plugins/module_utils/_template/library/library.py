@@ -24,7 +24,8 @@ from ..._core.hypervisor import NO_STORAGE_VOL, Hypervisor
 from ..._core.libs import libvirt
 from ..._core.units import format_size
 from ..._libvirt.streams import download_bytes
-from ..._storage.usage.state import active_pools, listed_names, pool_path, refresh_active_pools
+from ..._storage.usage.state import active_pools, pool_path, refresh_active_pools
+from ..._storage.usage.volume_names import listed_names
 
 DESCRIPTOR = ".template.json"
 IMAGE = ".template.qcow2"

@@ -14,7 +14,8 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import NO_STORAGE_VOL, Hypervisor, lookup_or_none
 from ..._libvirt.streams import download_bytes
 from ..._storage.usage.in_use import image_use
-from ..._storage.usage.state import free_space, listed_names, pool_path, refresh
+from ..._storage.usage.state import free_space, pool_path, refresh
+from ..._storage.usage.volume_names import listed_names
 from ..._xml.xml import parse_xml
 from ..library.library import DESCRIPTOR, IMAGE, Template, descriptor_name, image_name, read_descriptor
 
