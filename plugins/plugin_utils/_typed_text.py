@@ -14,7 +14,7 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import cache, cached_property, lru_cache, partial
+from functools import cache, cached_property, lru_cache
 from typing import Any, Callable
 
 import yaml
@@ -83,11 +83,6 @@ def _search(files: Sequence[_File], value: float, key: Any) -> set[str]:
         return named
     # A spelling under another key is a reason for doubt, but no proof.
     return anywhere and {*anywhere, str(value)}
-
-
-def with_text_from(content: str, value: Any) -> Any:
-    """Return a copy of values that were read from a YAML document, in which numbers and booleans have their text."""
-    return _with_text(value, None, partial(_search, [_parsed(content)]))
 
 
 class TypedText:

@@ -10,13 +10,11 @@ from difflib import get_close_matches
 from pathlib import Path
 from typing import Any
 
-import yaml
-
 from ...module_utils._core.arguments import argument_errors
 from ...module_utils._core.as_typed import as_typed
-from ...module_utils._core.errors import KvmError, ValidationError
+from ...module_utils._core.errors import ValidationError
 from .._entries import check_entries, template_options
-from .._typed_text import with_text_from
+from .document import read_document
 
 Entry = Mapping[str, Any]
 Catalog = Mapping[str, Entry]
@@ -50,15 +48,7 @@ def _catalog_files(directory: Path) -> list[Path]:
 
 
 def _read(file: Path) -> Catalog:
-    try:
-        text = file.read_text(encoding="utf-8")
-        content = with_text_from(text, yaml.safe_load(text))
-    except OSError as error:
-        raise KvmError(f"Image catalog {file} cannot be read ({error.strerror}); check its permissions.") from error
-    except (yaml.YAMLError, UnicodeDecodeError) as error:
-        raise ValidationError(
-            f"Image catalog {file} is not valid YAML ({' '.join(str(error).split())}); correct the file."
-        ) from error
+    content = read_document(file)
     if not isinstance(content, Mapping):
         raise ValidationError(f"Image catalog {file} has no images; it must be a dictionary of images by name.")
     return {str(name): _read_entry(f"Image '{name}' in {file}", entry) for name, entry in content.items()}

@@ -10,6 +10,7 @@ import os
 import re
 import subprocess
 import sys
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -21,7 +22,7 @@ from ansible.template import Templar
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.as_typed import as_typed
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.settings import Settings
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._typed_text import with_text_from
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._typed_text import _parsed, _search, _with_text
 from hypothesis import given, reject
 from hypothesis import strategies as st
 
@@ -110,4 +111,7 @@ def test_any_number_is_read_as_typed(word: str, comment: str) -> None:
         options = yaml.safe_load(document)
     except ValueError:
         reject()
-    assert as_typed({"title": {}}, with_text_from(document, options)) == ({"title": word}, [])
+    assert as_typed({"title": {}}, _with_text(options, None, partial(_search, [_parsed(document)]))) == (
+        {"title": word},
+        [],
+    )
