@@ -15,6 +15,7 @@ import pytest
 
 from tests.integration.playbooks.running import ROOT, Run, play
 from tests.integration.support.cleaning import remove_all
+from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import Lab
 from tools.pages import commands
 
@@ -156,6 +157,18 @@ def test_libvirt_keeps_running_if_the_locks_cannot_work(lab):
     assert "the previous ones were restored" in broken.output
     assert (missing.code, broken.code, settings(lab, "h1")) == (2, 2, before)
     assert POOL["name"] in lab.exec("h1", "virsh", "pool-list")
+
+
+def test_local_disk_is_copied_and_deleted_despite_the_lock_of_its_copy(lab, run_module):
+    """The lock is named after the path, which is the same on both hosts."""
+    run_storage()
+    vm, pool, path = f"{PREFIX}local", f"{PREFIX}local", f"/var/lib/libvirt/{PREFIX}local"
+    for host in HOSTS:
+        assert_success(run_module(host, "kvm_pool", name=pool, target=path))
+    options = {"memory": "32MiB", "nics": [], "pool": pool, "disks": [{"name": "root", "size": "4MiB"}]}
+    assert_success(run_module("h1", "kvm_vm", name=vm, state="running", **options))
+    assert_success(run_module("h1", "kvm_migrate", name=vm, destination="h2", encryption="none", storage="copy"))
+    assert [f"{path}/{vm}-root.qcow2" in lab.files(host, path) for host in HOSTS] == [False, True]
 
 
 def test_lock_moves_with_the_vm(lab: Lab, lun: str) -> None:

@@ -47,16 +47,16 @@ def held_image(path: str) -> Iterator[None]:
         os.close(file)
 
 
-def is_open_elsewhere(path: str, shared: bool) -> bool:
+def is_open_elsewhere(path: str, shared: bool, leased: bool = True) -> bool:
     """Return whether QEMU or its lock manager holds a lock on the image at a path. Return False if it does not exist.
 
     `shared` is set if other hosts can access the image. Raise OSError if their locks cannot be determined.
 
     If virtlockd uses a lockspace directory, it locks a file there that is named after the SHA-256 of the path. Source:
-    https://libvirt.org/kbase/locking-lockd.html.
+    https://libvirt.org/kbase/locking-lockd.html. Unless the image is `leased`, that file is ignored.
     """
     leases = _lease_directory()
-    lease = os.path.join(leases, sha256(os.fsencode(path)).hexdigest()) if leases else ""
+    lease = os.path.join(leases, sha256(os.fsencode(path)).hexdigest()) if leases and leased else ""
     return any(_is_locked(file) or (shared and _refuses_lock(file)) for file in (path, lease) if file)
 
 

@@ -129,7 +129,9 @@ class ImageUse:
         image = self.identities.of(path)
         if image in self._open_here or not (image.startswith("/") and self._host.is_local):
             return False
-        return any(is_open_elsewhere(name, try_lock) for name in dict.fromkeys((path, image)))
+        # The lease of a local file may be that of a file with the same path on another host, such as a migrated copy.
+        leased = bool(self.identities.shared(path)) or not os.path.isfile(image)
+        return any(is_open_elsewhere(name, try_lock, leased) for name in dict.fromkeys((path, image)))
 
     def is_released(self, path: str, vm: str) -> bool:
         """Return whether a VM has given up an image: it is stopped, and its journal lists it for the deletion."""
