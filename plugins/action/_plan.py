@@ -50,7 +50,7 @@ class ActionModule(ActionBase):
                 and not task_vars["ansible_skip_tags"]
             ):
                 _summary.record(_summary.Change("", host, text) for host, text in plan.changes)
-                _summary.record(_summary.Change(vm, "", text) for vm, text in plan.vms)
+                _summary.record(_summary.Change(vm, "", text, True) for vm, text in plan.vms)
         return with_variables(self, result, variables)
 
     def _plans(self, task_vars: Any) -> list[tuple[Cluster, Plan]]:

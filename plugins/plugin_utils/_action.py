@@ -26,10 +26,7 @@ class ModuleAction(ActionBase):
         """Run the module, and record its changes."""
         super().run(tmp, task_vars)
         result = self.execute(task_vars)
-        if _summary.ENABLED in (task_vars or ()) and not self.is_preview:
-            # A task with `check_mode: true` only tries something.
-            if self._task.check_mode and not task_vars["ansible_check_mode"]:
-                return result
+        if (task_vars or {}).get(_summary.ENABLED) and not self.is_preview:
             module = (self._task.resolved_action or self._task.action).rpartition(".")[2]
             _summary.record(_summary.changes_in(module, self._task.args, result, task_vars["inventory_hostname"]))
         return result

@@ -15,18 +15,22 @@ from typing import Any, NamedTuple
 
 from ansible import constants
 
-# The playbooks of the collection set this variable.
+# The playbooks of the collection set this variable. It is false for a task that only tries something.
 ENABLED = "__kvm_summary"
 _MAX_LINES, _MAX_CHANGES, _MAX_HOST_CHANGES = 100, 8, 3
 _FAILED = "failed, see above"
 # Steps that only prepare the change after them.
 _BOOKKEEPING = ("record volumes", "record new volumes", "record changes")
 _KINDS = {
-    "kvm_network": "network",
-    "kvm_pool": "pool",
-    "kvm_security_group": "security group",
-    "kvm_template": "template",
+    "kvm_ha_cluster": "cluster",
+    "kvm_host_network": "interfaces",
+    "kvm_host_trust": "keys and certificates",
+    "kvm_network": "network {}",
+    "kvm_pool": "pool {}",
+    "kvm_security_group": "security group {}",
+    "kvm_template": "template {}",
 }
+_OF_HOSTS = ("", _KINDS["kvm_host_trust"])
 _FOR_VMS = ("_recover", "kvm_fleet", "kvm_migrate", "kvm_snapshot", "kvm_trash", "kvm_vm", "kvm_ha")
 
 
@@ -36,6 +40,8 @@ class Change(NamedTuple):
     subject: str
     host: str
     text: str
+    # Set by a planner, which knows the change before those that precede it.
+    is_last: bool = False
 
 
 def changes_in(module: str, arguments: Mapping[str, Any], result: Mapping[str, Any], host: str) -> Iterator[Change]:
@@ -47,7 +53,7 @@ def changes_in(module: str, arguments: Mapping[str, Any], result: Mapping[str, A
     for entry in result.get("plan") or ():
         name = entry.get("name", "")
         if module not in _FOR_VMS:
-            subject, place = f"{_KINDS[module]} {name}" if module in _KINDS else "", host
+            subject, place = _KINDS.get(module, "").format(name), host
         else:
             subject, place = name, ""
         if name in errors:
@@ -107,11 +113,13 @@ def begin() -> None:
 def summary(changes: Iterable[Change], check_mode: bool, missing: Sequence[str] = ()) -> list[str]:
     """Return one line for each object. Hosts with the same changes share a line. `missing` hosts have failed."""
     texts: dict[tuple[str, str], dict[str, None]] = {}
-    for change in changes:
+    for change in sorted(changes, key=lambda change: change.is_last):
         texts.setdefault((change.subject, change.host), {})[change.text] = None
     hosts: dict[tuple[str, str], list[str]] = {}
     for (subject, host), found in texts.items():
-        hosts.setdefault((subject, _line(list(found), _MAX_CHANGES if subject else _MAX_HOST_CHANGES)), []).append(host)
+        hosts.setdefault(
+            (subject, _line(list(found), _MAX_HOST_CHANGES if subject in _OF_HOSTS else _MAX_CHANGES)), []
+        ).append(host)
     lines = [
         f"{' on '.join(filter(None, [subject, ', '.join(sorted(names))]))}: {text}"
         for (subject, text), names in hosts.items()
@@ -125,9 +133,9 @@ def summary(changes: Iterable[Change], check_mode: bool, missing: Sequence[str] 
 
 
 def _line(texts: list[str], limit: int) -> str:
-    """Return the changes of an object. Those of a new one are implied, except for the start and the address of a VM."""
+    """Return the changes of an object. Those of a new one are implied, except for start, cluster, and address."""
     if texts[0].startswith("define "):
-        texts = [texts[0], *(text for text in texts if text.startswith(("start", "on ", "failed")))]
+        texts = [texts[0], *(text for text in texts if text.startswith(("start", "add to", "on ", "failed")))]
     return "; ".join(_shortened(texts, limit))
 
 

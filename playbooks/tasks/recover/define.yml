@@ -6,6 +6,8 @@
     timeout: "{{ kvm_recover_timeout | default(omit) }}"
     uri: "{{ kvm_uri | default(omit) }}"
   check_mode: true
+  vars:
+    __kvm_summary: false
   diff: false
   register: __kvm_checked
   changed_when: false

@@ -12,6 +12,8 @@
     trash_days: "{{ kvm_trash_days | default(omit) }}"
     uri: "{{ kvm_uri | default(omit) }}"
   check_mode: true
+  vars:
+    __kvm_summary: false
   diff: false
   changed_when: false
   any_errors_fatal: true

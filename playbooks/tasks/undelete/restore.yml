@@ -7,6 +7,8 @@
     force: "{{ kvm_undelete_force | default(false) }}"
     uri: "{{ kvm_uri | default(omit) }}"
   check_mode: true
+  vars:
+    __kvm_summary: false
   diff: false
   changed_when: false
   any_errors_fatal: true

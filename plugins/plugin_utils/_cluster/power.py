@@ -46,4 +46,6 @@ def plan_power(cluster: Cluster) -> Plan:
     started = [vm for vm in vms if vm["name"] in running]
     steps.append(Step("join", [] if rebooted else members))
     steps += [Step("start_vms", vms=started)] if started else []
-    return Plan(steps, {}, silence_notes(cluster), [(name, "reboot") for name in rebooted])
+    # In check mode, these VMs still run when their start is planned.
+    assumed = [(str(vm["name"]), "start") for vm in started if cluster.check_mode and state == "restarted"]
+    return Plan(steps, {}, silence_notes(cluster), [(name, "reboot") for name in rebooted], assumed)

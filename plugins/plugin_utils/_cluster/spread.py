@@ -113,7 +113,8 @@ def _check(vms: Sequence[Vm], cluster: ClusterView) -> None:
 def _problem(vm: Vm, cluster: ClusterView) -> str:
     name, pinned_host, current_hosts = str(vm["name"]), str(vm.get(HOST) or ""), cluster.hosts_with(str(vm["name"]))
     if len(current_hosts) > 1:
-        return f"VM '{name}' exists on {' and on '.join(current_hosts)}; delete it from all but one of them."
+        hosts = " and on ".join(current_hosts)
+        return f"VM '{name}' exists on {hosts}; find out which one has the data, and delete the others."
     # A VM may have been migrated since its creation.
     for host in current_hosts or ([pinned_host] if pinned_host else []):
         if host in cluster.unreachable:

@@ -7,6 +7,8 @@
   module_defaults:
     kvmops.datacenter.kvm_migrate: "{{ __host_maintenance_options }}"
   check_mode: true
+  vars:
+    __kvm_summary: false
   diff: false
   loop: "{{ __host_maintenance_plan.hosts[inventory_hostname].targets }}"
   loop_control:

@@ -4,6 +4,8 @@
     standby: true
     uri: "{{ host_maintenance_uri | default(omit) }}"
   check_mode: true
+  vars:
+    __kvm_summary: false
   diff: false
   changed_when: false
   any_errors_fatal: true

@@ -28,8 +28,6 @@ from .spec import VmSpec
 
 DEFAULT_POOL = "default"
 
-# Default size of the extents of LVM.
-
 
 def default_pool(spec: VmSpec, config: Any, context: PlanContext) -> str:
     """Return the pool for new volumes of an existing VM: `pool`, or the active pool of its first disk."""

@@ -54,6 +54,12 @@ def test_steps_of_the_journal_are_not_shown():
     assert summary(changes_in("kvm_fleet", {}, result, "h1"), False) == ["a: undefine VM"]
 
 
+def test_cluster_has_its_own_line_and_assumed_changes_come_last():
+    changes = [Change("a", "", "start", True), Change("a", "", "shut down")]
+    changes += changes_in("kvm_ha_cluster", {}, {"plan": plan(("h1", "start Pacemaker"))}, "h1")
+    assert summary(changes, False) == ["a: shut down; start", "cluster on h1: start Pacemaker"]
+
+
 def test_summary_is_short():
     assert summary([], True) == ["No changes."]
     lines = summary([Change(f"vm{number}", "", "start") for number in range(5000)], True)
