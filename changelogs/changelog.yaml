@@ -7,6 +7,13 @@ releases:
         ``vm_db`` or ``tag_db``.
       - Deleted data goes to a trash. To get the space back at once, set ``trash_days``
         or ``kvm_trash_days`` to 0.
+      - Entries that ``extra_xml`` lists twice add two elements. Remove those that are
+        repeated by mistake.
+      - Text that YAML reads as a number, such as ``24.10`` or ``0755``, is used as typed,
+        or the task asks for quotes. A template that was imported as version 24.1 is
+        imported again as 24.10.
+      - With netplan, the first run corrects how bridges get their MTU, which restarts
+        systemd-networkd.
       - If d43bea4 was interrupted while it deleted a VM, complete that deletion before
         you upgrade.
       - On hosts with AppArmor, run ``kvm_snapshot`` once for each linked clone that
@@ -42,6 +49,8 @@ releases:
         your playbooks with ``--check``, and then run them for real. ``docs/upgrading.md``
         has the complete list of exceptions and deprecated names.
       security_fixes:
+      - Secrets with several lines, such as the content of ``write_files``, were written
+        to the journal of the host. Change those that must not be there.
       - Since d43bea4, a guest cannot redirect Ansible to a hypervisor or to the control
         node by reporting a false address.
       - Since d43bea4, the format of an image is no longer detected from its content,
