@@ -393,7 +393,7 @@ def test_new_bus_resets_removable() -> None:
 
 UNSUPPORTED_MEDIA = [
     ("network", "<source protocol='nbd' name='x'><host name='h' port='1'/></source>"),
-    ("network", "<source protocol='http' name='a#b'><host name='h' port='80'/></source>"),
+    ("network", "<source protocol='http' name='a' query='b#c'><host name='h' port='80'/></source>"),
     ("dir", "<source dir='relative'/>"),
 ]
 
