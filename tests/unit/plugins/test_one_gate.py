@@ -36,6 +36,8 @@ ALLOWED: dict[str, set[str]] = {
     "files in temporary directories, and new files": {
         "module_utils/_ha/vms/cib.py:edit_cib write_text",
         "module_utils/_storage/image/compression.py:_unzstd os.unlink",
+        "module_utils/_storage/image/image_info.py:_decompressed os.truncate",
+        "module_utils/_storage/image/image_info.py:_unpacked_disk os.unlink",
         "module_utils/_storage/image/qemu_img.py:convert qemu-img convert",
         "module_utils/_storage/image/qemu_img.py:flatten qemu-img convert",
         "module_utils/_storage/image/scratch_space.py:scratch_directory shutil.rmtree",
@@ -95,7 +97,8 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_storage/usage/trash_changes.py:move_out os.rename",
         "module_utils/_storage/usage/trash_changes.py:remove_part shutil.rmtree",
     },
-    "a file that is opened only to lock it": {
+    "a file that is opened only to lock it, or to test its permissions": {
+        "module_utils/_storage/usage/file_modes.py:_is_denied open",
         "module_utils/_storage/usage/image_locks.py:_refuses_lock open",
     },
     "an archive or XML in memory": {

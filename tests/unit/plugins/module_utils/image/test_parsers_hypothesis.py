@@ -58,12 +58,14 @@ def disk_in(content: bytes) -> bytes | None:
         source.write_bytes(content)
         workdir.mkdir()
         disk: Any = None
+        message = ""
         try:
             with scratch_directory(str(workdir)) as path:
                 origin = ImageRef("path", LABEL, file=str(source))
                 disk = image_info._unpacked_disk(local_host(), origin, ScratchSpace(path, 2**24), 600)[0]
         except ValidationError as error:
-            assert re.fullmatch(r"The .+[;:] .+\.", str(error))  # noqa: PT017
+            message = str(error)
+        assert disk or re.fullmatch(r"The .+[;:] .+\.", message)
         assert (list(workdir.iterdir()), source.read_bytes()) == ([], content)
     return bytes(disk) if disk else None
 
@@ -127,7 +129,8 @@ def test_checksum_list(content: bytes) -> None:
     try:
         checksum = find_checksum(ChecksumList("file:///SUMS"), text, "/disk.raw")
     except ValidationError as error:
-        assert str(error).startswith("The checksum list file:///SUMS has ")  # noqa: PT017
+        message = str(error)
+        assert message.startswith("The checksum list file:///SUMS has ")
     else:
         assert checksum.digest in text.lower()
         assert len(checksum.digest) == {"sha256": 64, "sha512": 128}[checksum.algorithm]

@@ -90,7 +90,7 @@ def test_secrets_of_a_url_are_not_in_messages() -> None:
         ({"url": "/srv/a"}, "http://"),
         ({"src": "a"}, "full name, kvmops.datacenter."),
         ({"checksum": f"sha256:{DIGEST}"}, "src, path or url"),
-        ({"path": "/a", "checksum": DIGEST}, "sha256:"),
+        ({"path": "/a", "checksum": DIGEST[:40]}, "sha256:"),
         ({"path": "/a", "checksum": f"md5:{DIGEST[:32]}"}, "sha256:"),
         ({"path": "/a", "checksum": f"sha256:{DIGEST[1:]}"}, "64 digits"),
         ({"path": "/a", "checksum": f"sha512:{DIGEST}"}, "128 digits"),
