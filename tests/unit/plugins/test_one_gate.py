@@ -39,6 +39,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_storage/image/image_info.py:_decompressed os.truncate",
         "module_utils/_storage/image/image_info.py:_unpacked_disk os.unlink",
         "module_utils/_storage/image/qemu_img.py:convert qemu-img convert",
+        "plugin_utils/_inventory/become.py:with_sudo open",
         "module_utils/_storage/image/qemu_img.py:flatten qemu-img convert",
         "module_utils/_storage/image/scratch_space.py:scratch_directory shutil.rmtree",
         "module_utils/_storage/image/scratch_space.py:write truncate",

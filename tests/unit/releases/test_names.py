@@ -15,6 +15,8 @@ from tools.releases import REQUIRED, Name, export, public_names, releases, store
 
 # The default is the same for disk moves. It is not in the argument spec, because migrations have no time limit.
 MOVED_DEFAULTS = {("module", "kvm_migrate", "option", "timeout:=600")}
+# The default has {user} instead. That is root without become, and if the login with become fails.
+MOVED_DEFAULTS |= {("inventory", "kvm", "option", "uri_template:=qemu+ssh://root@{host}/system")}
 # This variable is ignored, so its default has no effect.
 IGNORED_DEFAULTS = {("variable", "storage_max_clock_skew:=1")}
 

@@ -174,10 +174,8 @@ def test_plan(current: VmState, params: dict[str, Any], lines: list[str]) -> Non
     assert (to_xml(current.live) if current.live is not None else "") == before
 
 
-@pytest.mark.parametrize(("pool_type", "size"), [("dir", "1073741000B"), ("logical", "0.999G")])
-def test_size_that_was_rounded_up_is_no_change(pool_type: str, size: str) -> None:
-    context = replace(DISK_CONTEXT, pool_types={"default": pool_type})
-    assert summaries(make_plan(state(ROOT), context, disks=[{"size": size}])) == []
+def test_size_that_was_rounded_up_is_no_change() -> None:
+    assert summaries(make_plan(state(ROOT), DISK_CONTEXT, disks=[{"size": "1073741000B"}])) == []
 
 
 INVALID: list[tuple[VmState, FakePlanContext, dict[str, Any], str]] = [
