@@ -189,14 +189,14 @@ class Kernel(AbsolutePath):
 
 
 class OrderedTextList(TextList):
-    """A list of unique texts that keeps its order."""
+    """A list of texts that keeps its order and its repetitions."""
 
     def read(self, node: Any) -> Any:
         element = self.path.find(node)
         return None if element is None else [child.text or "" for child in element.iterchildren(self.tag)] or None
 
     def normalize(self, value: Any) -> Any:
-        return [check_xml_text(self.name, text) for text in dict.fromkeys(value) if text] or None
+        return [check_xml_text(self.name, text) for text in value if text] or None
 
 
 _SYSINFO = "sysinfo[@type='smbios']"

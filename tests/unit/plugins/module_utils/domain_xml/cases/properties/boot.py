@@ -93,7 +93,7 @@ NEW: list[NewCase] = [
             '<entry name="asset">a</entry><entry name="location">l</entry></baseBoard><chassis>'
             '<entry name="manufacturer">m</entry><entry name="version">v</entry><entry name="serial">s'
             '</entry><entry name="asset">a</entry><entry name="sku">k</entry></chassis><oemStrings><entry>b'
-            "</entry><entry>a</entry></oemStrings></sysinfo>"
+            "</entry><entry>a</entry><entry>b</entry></oemStrings></sysinfo>"
         ),
     ),
     (
