@@ -123,8 +123,10 @@ CLOUD_INIT: dict[str, Any] = {
     "network_config": option(
         "Network configuration in cloud-init's format, as a dictionary or as the text of a file.\n"
         "If not set, it is generated from the addresses in O(nics). Without these, the image configures its network by "
-        "default.",
+        "default.\n"
+        "The value is not shown in plans, diffs, or results.",
         "raw",
+        no_log=True,
     ),
 }
 

@@ -94,7 +94,7 @@ INDEX: dict[str, Any] = json.loads(r"""
     "locale": {"type": "str"},
     "user_data": {"type": "raw", "no_log": true},
     "vendor_data": {"type": "raw", "no_log": true},
-    "network_config": {"type": "raw"}
+    "network_config": {"type": "raw", "no_log": true}
    }
   },
   "ignition": {"type": "raw", "no_log": true},
