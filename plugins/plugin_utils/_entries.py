@@ -83,7 +83,9 @@ def entry_errors(entry_type: str, entries: Any) -> list[str]:
     if isinstance(entries, Mapping):
         return [f"{label} defaults: {error}" for error in _option_errors(spec, entries)]
     if not isinstance(entries, Sequence) or isinstance(entries, str):
-        return [f"{label} entries must be a list, each entry with a name."]
+        # ansible-core 2.18 cannot convert the text of a list back if it contains a date.
+        dates = " Put dates in quotes." if "datetime." in str(entries) else ""
+        return [f"{label} entries must be a list, each entry with a name.{dates}"]
     return [error for position, entry in enumerate(entries, 1) for error in _errors(label, spec, position, entry)]
 
 

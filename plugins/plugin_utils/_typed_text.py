@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find the text from which YAML has read a number or a boolean, for module_utils/_core/as_typed.py.
 
-ansible-core 2.19 and newer record the file and the position of each number. For booleans, for files that are not YAML,
+ansible-core 2.19 and newer record the file and the position of each number. For files that are not YAML,
 and with ansible-core 2.18, the files are searched for the spellings of the value.
 """
 
@@ -44,10 +44,14 @@ class _File:
         self.at: dict[tuple[int, int], str] = {}
         # By key and value. The key None has the spellings of a value under all keys.
         self.spellings: dict[tuple[str | None, str], set[str]] = defaultdict(set)
+        self.words = set(re.findall(r"[\w.]+", content))
         for number, line in enumerate(content.splitlines(), 1):
             for match in _SCALAR.finditer(line):
                 if match["text"]:
-                    self.at[number, match.start("value") + 1] = match["text"]
+                    # A boolean has no position, but its key has.
+                    keys = (match.start("key"), match.start("key") + 1) if match["key"] else ()
+                    for column in (match.start("value") + 1, *keys):
+                        self.at[number, column] = match["text"]
                     for key in (None, match["key"]):
                         self.spellings[key, _value_of(match["text"])].add(match["text"])
 
@@ -65,13 +69,19 @@ def _value_of(text: str) -> str:
         return text
 
 
-def _with_text(value: Any, key: Any, find: Callable[[float, Any], set[str]]) -> Any:
+def _with_text(value: Any, key: Any, find: Callable[[Any, Any], set[str]]) -> Any:
     if isinstance(value, Mapping):
         return {name: _with_text(item, name, find) for name, item in value.items()}
     if isinstance(value, list):
         return [_with_text(item, None, find) for item in value]
-    texts = find(value, key) if isinstance(value, (int, float)) else set()
+    texts = find(value, key) if isinstance(value, (int, float)) or _is_converted(value) else set()
     return {VALUE: value, "text": texts.pop() if len(texts) == 1 else None} if texts else value
+
+
+def _is_converted(value: Any) -> bool:
+    """Return whether a text may be a number that a template of ansible-core 2.18 has converted."""
+    is_result = not _ORIGIN and isinstance(value, str) and not getattr(value, "ansible_pos", (None,))[0]
+    return is_result and bool(re.fullmatch(r"\d+(\.\d+)?", value))
 
 
 def _search(files: Sequence[_File], value: float, key: Any) -> set[str]:
@@ -96,15 +106,20 @@ class TypedText:
         """Return a copy of nested values, in which numbers and booleans have their text if it can be found."""
         return _with_text(value, None, self._texts)
 
-    def _texts(self, value: float, key: Any) -> set[str]:
+    def _texts(self, value: Any, key: Any) -> set[str]:
         if not _ORIGIN:
-            return _search([self._file(path) for path in self._paths], value, key)
+            files = [self._file(path) for path in self._paths]
+            is_typed = isinstance(value, str) and any(value in file.words for file in files)
+            return set() if is_typed else _search(files, value, key)
         origin = _ORIGIN.get_tag(key if isinstance(value, bool) else value)
         if not origin:
             return set()
         file = self._file(origin.path or _COMMAND_LINE)
         exact = file.at.get((origin.line_num, origin.col_num)) if origin.path else None
-        return {exact} if exact and _value_of(exact) == str(value) else _search([file], value, key)
+        if exact and _value_of(exact) == str(value):
+            return {exact}
+        # The key of this boolean has a template as its value.
+        return set() if isinstance(value, bool) and origin.path and origin.line_num else _search([file], value, key)
 
     def _file(self, path: str) -> _File:
         if path not in self._files:

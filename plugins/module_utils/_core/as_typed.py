@@ -28,10 +28,10 @@ _RAW = {"type": "raw"}
 _TEXT = (
     r"(metadata|secrets|filter\.parameters)\..+|options\.(username|login|plug)|settings\..+_perms|runcmd"
     r"|(user_data|vendor_data|network_config)\.(.+\.)?"
-    r"(bootcmd|packages|content|name|set-name|hostname|fqdn|password|(plain_text_)?passwd|mac_?address)"
+    r"(bootcmd|commands(\..+)?|packages|content|name|set-name|hostname|fqdn|layout|password|(\w+_)?passwd|mac_?address)"
 )
 # Text that is never guessed from a number.
-_EXACT = r"secrets\..+|password|(plain_text_)?passwd|mac(_?address)?"
+_EXACT = r"secrets\..+|password|(\w+_)?passwd|mac(_?address)?"
 # Another text would be another object, or another instance for cloud-init.
 _IDENTITIES = ("name", "instance_id")
 _SYNONYMS = {"uefi": "efi", "ovmf": "efi", "seabios": "bios"}
@@ -51,7 +51,7 @@ def as_typed(spec: Spec, arguments: Mapping[str, Any]) -> tuple[dict[str, Any], 
     Also return an error message for each value whose text is lost. The messages contain no secrets.
     """
     reader = _Reader()
-    return reader.read({"options": spec}, arguments, _Place()), reader.errors
+    return reader.read({"options": spec}, arguments, _Place()), list(dict.fromkeys(reader.errors))
 
 
 class _Place:
@@ -100,14 +100,17 @@ class _Reader:
         if "choices" in option or not (is_declared or place.matches(_TEXT)):
             return value
         if text is None:
-            if not isinstance(value, bool) and ("text" in sent or _is_doubtful(option, value, place)):
+            if isinstance(value, bool):
+                if place.matches(f"{_EXACT}|packages"):
+                    self._refuse(place, "was read as a boolean, so its text may have changed; put it in quotes.")
+            elif "text" in sent or _is_doubtful(option, value, place):
                 self._refuse(place, "was read as a number, so its text may have changed; put it in quotes.")
             return value
         if text == str(value):
             # The numbers in documents stay numbers, so that existing seeds do not change.
             return text if is_declared else value
         if is_declared and place.path.rpartition(".")[2] in _IDENTITIES:
-            self._refuse(place, f"{text} was read as {value}; put it in quotes. An existing object has '{value}'.")
+            self._refuse(place, f"{text} was read as {value}; put it in quotes. An object '{value}' may exist.")
         return text
 
     def _refuse(self, place: _Place, problem: str) -> None:

@@ -44,12 +44,17 @@ RECOVERED = [
     "cloud_init: {write_files: [{permissions: ~0644}]}",
     "cloud_init: {network_config: {version: 2, ethernets: {a: {match: {macaddress: ~52:54:00:12:34:56}, dhcp4: no}}}}",
     "cloud_init: {user_data: {password: ~0x10, write_files: [{permissions: 0644}], bootcmd: [[sleep, 10]]}}",
+    "cloud_init: {user_data: {keyboard: {layout: ~no}, users: [{hashed_passwd: ~0123}]}}",
+    "metadata: {'a': ~off, \"b\": ~no}",
     "vcpus: 010\r\nautostart: yes\r\nversion: ~1.10\r\n",
 ]
 # Entries of lists have no key by which ansible-core 2.18 could find them.
 IN_LISTS = ["cloud_init: {runcmd: [[chmod, ~0755, /x]]}", "tags:\r  - ~1.10\r  - a", "vcpus: &n 010\ntags: [*n]"]
 IDENTITIES = ["name: 007", "disks: [{name: 01}]", "cloud_init: {instance_id: 1.10}"]
-CASES = [*RECOVERED, *IN_LISTS, *IDENTITIES, VAULT]
+ATTRIBUTE = "app: {ver: 26.10}\nversion: '{{ app.ver }}'"
+QUOTED_ATTRIBUTE = "app: {ver: '493', mode: 0755}\nversion: '{{ app.ver }}'"
+BOOLEAN = "app: {keep: false, backup: off}\nmetadata: {backup: '{{ app.keep }}'}"
+CASES = [*RECOVERED, *IN_LISTS, *IDENTITIES, VAULT, ATTRIBUTE, QUOTED_ATTRIBUTE, BOOLEAN]
 
 
 def quoted(case: str) -> Any:
@@ -87,12 +92,22 @@ def test_entry_of_a_list_is_recovered_or_refused(results: Any, case: str) -> Non
 @pytest.mark.parametrize("version", PYTHONS)
 @pytest.mark.parametrize("case", IDENTITIES)
 def test_name_is_refused_because_an_object_may_have_the_number(results: Any, version: str, case: str) -> None:
-    assert "put it in quotes. An existing object has" in results[version, case][1][0]
+    assert "put it in quotes. An object" in results[version, case][1][0]
 
 
 @pytest.mark.parametrize("version", PYTHONS)
 def test_password_in_a_vault(results: Any, version: str) -> None:
     assert results[version, VAULT] == [{"install": {"admin_password": "01234567"}}, []]
+
+
+def test_number_from_a_template_is_recovered_or_refused(results: Any) -> None:
+    assert results["newest", ATTRIBUTE] == [{"version": "26.10"}, []]
+    assert results["oldest", ATTRIBUTE][1][0].endswith("put it in quotes.")
+    assert [results[version, QUOTED_ATTRIBUTE] for version in PYTHONS] == [[{"version": "493"}, []]] * 2
+
+
+def test_boolean_from_a_template_does_not_get_the_text_of_another(results: Any) -> None:
+    assert results["newest", BOOLEAN] == [{"metadata": {"backup": False}}, []]
 
 
 def test_variables_of_roles(tmp_path: Path) -> None:

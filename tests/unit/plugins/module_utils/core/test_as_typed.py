@@ -82,6 +82,12 @@ def test_doubtful_number_of_unknown_origin_is_refused_without_its_value(path: st
     assert errors == [f"{path} was read as a number, so its text may have changed; put it in quotes."]
 
 
+@pytest.mark.parametrize("data", [{"password": True}, {"packages": ["vim", True, True]}])
+def test_boolean_without_its_text_is_refused_once(data: dict[str, Any]) -> None:
+    (error,) = as_typed(SPEC, at("cloud_init.user_data", data))[1]
+    assert error.endswith("was read as a boolean, so its text may have changed; put it in quotes.")
+
+
 def test_choices_in_inventories() -> None:
     assert entry_errors("vm", [{"name": "a", "disks": [{"bus": "SATA"}]}]) == []
     layout = storage_layout([{"name": "a", "state": "Absent", "role": "iso"}])
