@@ -147,8 +147,9 @@ def test_unknown_cluster(site_run: Run) -> None:
 def test_report_with_default_ansible_settings(site_run: Run, tmp_path: Path) -> None:
     assert site_run.code == 0
     command = [str(ANSIBLE), "kvmops.datacenter.report", f"--inventory={INVENTORY}"]
+    env = {name: value for name, value in os.environ.items() if name != "ANSIBLE_CONFIG"}
     process = subprocess.run(
-        command, cwd=tmp_path, env=os.environ, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True
+        command, cwd=tmp_path, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True
     )
     lines = [line.strip(' ",') for line in process.stdout.splitlines()]
     assert [line.split()[:3] for line in lines if line.startswith(f"{PREFIX}db")] == [
