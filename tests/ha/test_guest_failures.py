@@ -75,7 +75,7 @@ def expirations(cluster: Cluster) -> Iterator[Callable[[str], int]]:
     """Start a VM for each action, whose guest hangs. Provide a function that counts how often its watchdog expired."""
     sector = (SETTINGS.cache / "guests/watchdog.img").read_bytes()
     for action in ACTIONS:
-        cluster.define_from_sector(action, HOST, sector, watchdog={"model": "ib700", "action": action})
+        cluster.define_from_sector(action, HOST, sector, machine="pc", watchdog={"model": "ib700", "action": action})
     listen = "stdbuf -oL virsh event --event watchdog --loop"
     cluster.shell(HOST, f"systemd-run --collect --unit events -p StandardOutput=truncate:/run/events {listen}")
     cluster.run(HOST, "kvm_ha", vms=[{"vm": name, "avoid": ["h1", "h3"], "max_restarts": 1} for name in ACTIONS])
