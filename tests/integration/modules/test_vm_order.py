@@ -44,11 +44,9 @@ def test_start_order_is_rejected_for_single_vm(run_module: Modules, name_prefix:
 def test_defaults_for_operating_system(lab: Lab, run_module: Modules, name_prefix: str, prepared_host: str) -> None:
     vm = Vm(lab, run_module, prepared_host, f"{name_prefix}os")
     result = vm.ensure_idempotent(os="debian11", disks=[{"size": "1MiB"}], nics=[{"network": "default"}])
-    assert (result["vm"]["memory"], result["vm"]["disks"][0]["bus"], result["vm"]["nics"][0]["model"]) == (
-        "1GiB",
-        "virtio",
-        "virtio",
-    )
+    # The database of Debian 13 recommends more memory than that of Debian 12.
+    assert result["vm"]["memory"] in ("1GiB", "2GiB")
+    assert (result["vm"]["disks"][0]["bus"], result["vm"]["nics"][0]["model"]) == ("virtio", "virtio")
     old_vm = Vm(lab, run_module, prepared_host, f"{name_prefix}old")
     result = old_vm.ensure_idempotent(
         os="winxp", memory="32MiB", disks=[{"size": "1MiB"}], nics=[{"network": "default"}]
