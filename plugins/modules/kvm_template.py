@@ -84,7 +84,7 @@ options:
       - With O(url), it can also be the URL of a checksum file, such as C(SHA256SUMS), that contains the file name of
         O(url). The host downloads the checksum file in every run. If the checksum differs from that of the image from
         which the template was created, the task fails. Create a new version in this case.
-      - The URL can follow V(sha256:) or V(sha512:), as in M(ansible.builtin.get_url). The file can also contain only
+      - The URL can follow V(sha256:) or V(sha512:), as in C(ansible.builtin.get_url). The file can also contain only
         the digest.
     type: str
   checksum_keyring:
