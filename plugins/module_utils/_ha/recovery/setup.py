@@ -10,6 +10,7 @@ import os
 import secrets
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import asdict, replace
 from typing import Any
 
@@ -86,8 +87,10 @@ class UseStore(Change):
                 change.apply(host)
         except OSError as error:
             raise KvmError(f"{error.filename} cannot be written ({error.strerror}); run the task as root.") from error
-        for command in find_hooks(host):
-            host.run(command)
+        # Without systemd, libvirt finds the hook at its next start, which is early enough for old definitions.
+        with suppress(KvmError):
+            for command in find_hooks(host):
+                host.run(command)
         keep_records(host)
 
 
