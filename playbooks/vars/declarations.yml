@@ -181,6 +181,16 @@ snapshots:
     type: int
     default: 30
 
+adopt:
+  kvm_adopt_dest:
+    description: Directory on the control node to which the playbook `adopt` writes the inventory.
+    type: str
+    default: adopted
+  kvm_adopt_force:
+    description: 'Playbook `adopt`: replace files that exist with another content.'
+    type: bool
+    default: false
+
 awx:
   kvm_awx_project_url:
     description: URL of the Git repository with your inventory.
