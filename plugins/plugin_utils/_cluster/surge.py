@@ -24,7 +24,7 @@ def temporary_copy(host: Host, reference: Facts) -> dict[str, Any]:
     fleet = _surge_fleet(host)
     metadata = {**(options.get("metadata") or {}), "surge_of": fleet}
     changed = {"name": f"{reference['name']}-surge", "fleet": fleet, "metadata": metadata, "state": "running"}
-    return {**reference, "options": {**reference.get("options", {}), **changed}}
+    return {**reference, "options": {**reference.get("options", {}), **changed, "protected": False}}
 
 
 def _leftovers(host: Host) -> list[str]:

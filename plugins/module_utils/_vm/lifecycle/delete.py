@@ -73,6 +73,7 @@ def plan_delete(spec: VmSpec, state: VmState | None, context: PlanContext, plan:
 
 def _plan_vm(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> Collection[str]:
     """Plan the deletion of an existing VM; return the volumes ("pool/name") of its disks."""
+    state.check_unprotected("deleted")
     generated, files, disks = (
         {_volume_ref(volume): volume for volume in volumes}
         for volumes in (

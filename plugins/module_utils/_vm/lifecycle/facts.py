@@ -100,6 +100,7 @@ def _facts(
         "template": f"{template}:{version}" if template and version else template,
         "fleet": state.fleet,
         **{name: state.record.get(name) for name in ("project", "owner")},
+        "protected": bool(state.record.get("protected")),
         "tags": state.record.get("tags", []),
         "metadata": state.record.get("metadata", {}),
         **devices,

@@ -134,6 +134,12 @@ _METADATA_OPTIONS: dict[str, Any] = {
         "for it.\n"
         "An empty string removes the VM from its fleet."
     ),
+    "protected": option(
+        "Refuse to delete the VM, to rebuild it, and to revert it to a snapshot. This includes a purge of its fleet.\n"
+        "The flag is stored in the VM, so it applies to all tasks. Remove it with V(false) in an earlier task than the "
+        "one that deletes, rebuilds, or reverts.",
+        "bool",
+    ),
     "autostart": option("Start the VM when the host boots.", "bool"),
     "ha": HA,
 }

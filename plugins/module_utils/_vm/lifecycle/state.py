@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from ..._core.errors import KvmError
+from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import NO_SUPPORT, Hypervisor
 from ..._core.libs import libvirt
 from ..._libvirt.domain_status import DomainStatus
@@ -72,6 +72,14 @@ class VmState:
     def fleet(self) -> str | None:
         """Return the fleet of the VM, or None. The copy of a member is not a member."""
         return None if self.copy_of else self.record.get("fleet")
+
+    def check_unprotected(self, operation: str) -> None:
+        """Raise ValidationError if the VM is protected. `operation` is a participle, such as "deleted"."""
+        if self.record.get("protected"):
+            raise ValidationError(
+                f"VM '{self.name}' is protected, and cannot be {operation}; keep it as it is, or set 'protected: "
+                "false' for it in an earlier run."
+            )
 
 
 def read_domain(status: DomainStatus) -> VmState:

@@ -33,6 +33,7 @@ from .state import VmImages, VmWithSnapshots
 def plan_revert(host: Hypervisor, vm: VmWithSnapshots, name: str, plan: Plan) -> tuple[RevertSnapshot, VmImages]:
     """Return the change that reverts a VM, and the images after it. Raise ValidationError if that is impossible."""
     snapshot = _require_snapshot(vm, name)
+    vm.state.check_unprotected(f"reverted to snapshot '{name}'")
     _check_files(host, vm, snapshot, plan)
     abandoned = dict(_abandoned_images(vm, snapshot))
     for tree in _definitions(snapshot):

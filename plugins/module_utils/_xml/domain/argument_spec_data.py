@@ -36,6 +36,7 @@ INDEX: dict[str, Any] = json.loads(r"""
   "owner": {"type": "str"},
   "metadata": {"type": "dict"},
   "fleet": {"type": "str"},
+  "protected": {"type": "bool"},
   "autostart": {"type": "bool"},
   "ha": {
    "type": "dict",

@@ -15,7 +15,7 @@ from typing import Any
 
 from ..._core.libs import etree
 from ..composite_fields import ElementList, KeyValueMap, ReplacedGroup
-from ..field_types import Boolean, Integer, Text, TextList
+from ..field_types import Boolean, Integer, Presence, Text, TextList
 from ..fields import Element, PropertyChange
 
 NAMESPACE = "urn:kvmops:datacenter:1"
@@ -126,6 +126,16 @@ class FixedAddress(Element):
     ip = Text("./@ip")
 
 
+class Flag(Presence):
+    """A flag that is left out of the metadata unless it is set."""
+
+    def read(self, node: Any) -> Any:
+        return super().read(node) or None
+
+    def normalize(self, value: Any) -> Any:
+        return bool(value) or None
+
+
 class VmMetadata(Element):
     """All metadata of a VM."""
 
@@ -137,6 +147,7 @@ class VmMetadata(Element):
     member = Text(f"{_q('member')}/@uuid")
     project = Text(_q("project"))
     owner = Text(_q("owner"))
+    protected = Flag(_q("protected"))
     # See _vm/lifecycle/rebuild.py.
     previous = ReplacedGroup(_q("previous"), PreviousDisk, "")
     # Values of the option `metadata`.
