@@ -48,10 +48,10 @@ __awx_job_templates:
       kvm_host_profile: { question_name: Host profile, type: multiplechoice, choices: [minimal, standard] }
       kvm_allow_reboot: { question_name: Reboot hosts if required, type: multiplechoice, choices: &boolean ["false", "true"], default: "false" }
   power:
-    description: Start, stop, or restart VMs.
+    description: Start, stop, restart, or reset VMs.
     survey:
       kvm_power_vms: { question_name: "VMs, tags, or hosts in start order (separated by commas)", type: text, required: true }
-      kvm_power_state: { question_name: State, type: multiplechoice, choices: [running, stopped, restarted], required: true }
+      kvm_power_state: { question_name: State, type: multiplechoice, choices: [running, stopped, restarted, reset], required: true }
       kvm_force_shutdown: { question_name: Power off VMs that do not shut down, type: multiplechoice, choices: *boolean }
   provision:
     description: Create, update, and delete the VMs of the inventory.

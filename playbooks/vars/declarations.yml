@@ -96,12 +96,13 @@ selection:
 
 power:
   kvm_power_state:
-    description: '`running`, `stopped`, or `restarted`.'
+    description: '`running`, `stopped`, `restarted`, or `reset`. A reset is hard, and skips VMs that are stopped or saved.'
     type: str
     choices:
       - running
       - stopped
       - restarted
+      - reset
   kvm_power_include_hosts:
     description: Also [shut down or reboot](maintenance.md#shut-down-and-restart-hosts) the hosts in `kvm_select`.
     type: bool

@@ -24,12 +24,18 @@ def plan_power(cluster: Cluster) -> Plan:
     state = settings["power_state"]
     selection, label = selection_of(settings["select"], settings["power_vms"], "kvm_power_vms")
     if not state or not selector.words(selection):
-        refuse(["Set kvm_power_state to running, stopped, or restarted, and kvm_select to VMs, tags, or hosts."])
+        refuse(["Set kvm_power_state to running, stopped, restarted, or reset, and kvm_select to VMs, tags, or hosts."])
     order: dict[str, int] = {}
     for number, group in enumerate(selector.select(selection, label), 1):
         order = {name: number for names in names_by_host(cluster, [group]).values() for name in names} | order
     hosts = [name for name in selector.hosts(selection) if name in cluster.hosts and settings["power_include_hosts"]]
     vms = [{"name": name, "start_order": number} for name, number in order.items()]
+    if state == "reset":
+        refuse(f"{name}: a host cannot be reset; remove kvm_power_include_hosts." for name in hosts)
+        # A VM that was stopped on purpose stays so.
+        active = {vm["name"] for _host, vm in cluster.vms() if vm["state"] in ("running", "paused")}
+        reset = [{**vm, "state": state} for vm in vms if vm["name"] in active]
+        return Plan([Step("start_vms", vms=reset)] if reset else [], {}, silence_notes(cluster))
     steps = [Step("stop_vms", vms=vms)] if state != "running" and vms else []
     if state == "stopped":
         check_stop(cluster, hosts)

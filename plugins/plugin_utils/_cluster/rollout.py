@@ -50,7 +50,7 @@ def _options(host: Host, reference: Facts) -> dict[str, Any]:
 def _starts_each_time(hosts: Sequence[Host]) -> bool:
     """Return whether each call of the module restarts a VM. All changes must then be applied with one call."""
     return any(
-        vm.get("state") == "restarted" or "boot_once" in vm
+        vm.get("state") in ("restarted", "reset") or "boot_once" in vm
         for host in hosts
         for vm in (host.settings["defaults"], *(_options(host, reference) for reference in _vms(host)))
     )

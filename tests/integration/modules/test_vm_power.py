@@ -9,6 +9,8 @@ from typing import Any
 
 import pytest
 
+from tests.integration.support.fixtures import TEMPLATE
+from tests.integration.support.guests import run_in_guest
 from tests.integration.support.marks import disk, marked
 from tests.integration.support.vms import Vm, plan
 
@@ -35,6 +37,9 @@ TRANSITIONS = [
     ("saved", "paused", {}, ["start paused"]),
     ("saved", "stopped", {}, []),
     ("saved", "saved", {}, []),
+    ("stopped", "reset", {}, ["start"]),
+    ("paused", "reset", {}, ["reset", "resume"]),
+    ("saved", "reset", {}, ["start", "reset"]),
 ]
 STATES_BEFORE = {"stopped": (), "running": ("running",), "paused": ("paused",), "saved": ("running", "saved")}
 
@@ -48,9 +53,27 @@ def test_power_transitions(vm: Vm, before: str, after: str, options: dict[str, A
     assert check_result["vm"]["state"] == before
     result = vm.ensure(state=after, **options)
     assert plan(result) == plan(check_result) == steps
-    assert result["vm"]["state"] == {"restarted": "running"}.get(after, after if steps else before)
-    if after != "restarted":
+    assert result["vm"]["state"] == {"restarted": "running", "reset": "running"}.get(after, after if steps else before)
+    if after not in ("restarted", "reset"):
         assert plan(vm.ensure(state=after, **options)) == []
+
+
+def test_reset_boots_the_guest_again_in_the_same_process(vm):
+    def boot_and_process():
+        command = ("cat", f"/run/libvirt/qemu/{vm.name}.pid")
+        return run_in_guest(vm, "cat /proc/sys/kernel/random/boot_id"), vm.lab.exec(vm.host, *command)
+
+    vm.ensure(template=TEMPLATE, nics=[], state="running", wait_for="agent")
+    before = boot_and_process()
+    assert plan(vm.ensure(state="reset", wait_for="agent")) == ["reset"]
+    after = boot_and_process()
+    assert (after[0] != before[0], after[1]) == (True, before[1])
+
+
+def test_reset_is_refused_if_it_would_power_off(vm):
+    vm.ensure(**BARE, disks=[], on_reboot="destroy", state="running")
+    assert "a reset would power it off" in vm.expect_error(state="reset")
+    assert vm.domain.isActive()
 
 
 def test_shutdown_timeout_keeps_vm_running(vm: Vm) -> None:

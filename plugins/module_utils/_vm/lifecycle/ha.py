@@ -17,7 +17,7 @@ from ..._ha.vms.operation import Operation, with_cluster
 from .spec import VmSpec
 from .state import config_of
 
-_STATES = {"running": "running", "paused": "running", "restarted": "running", "stopped": "stopped", "absent": "stopped"}
+_STATES = {**dict.fromkeys(("running", "paused", "restarted", "reset"), "running"), "stopped": "stopped", "absent": "stopped"}
 
 
 def with_ha(host: Hypervisor, resource: Resource[VmSpec], skip_moved: bool) -> Resource[VmSpec]:

@@ -23,7 +23,7 @@ from ..._xml.domain.properties.domain_properties import DomainProperties
 from .cloud_init import CLOUD_INIT
 from .install.spec import INSTALL
 
-STATES = ("present", "running", "stopped", "paused", "saved", "restarted", "absent")
+STATES = ("present", "running", "stopped", "paused", "saved", "restarted", "reset", "absent")
 WAITS = ("none", "ip", "agent", "ssh")
 
 # Options without a place in the domain XML, or used only at creation. In Ansible's documentation format.
@@ -36,6 +36,8 @@ _LIFECYCLE_OPTIONS: dict[str, Any] = {
         "stopped.\n"
         "V(restarted) - Shut down and start the VM, which applies the changes that require a restart. The VM restarts "
         "on every run.\n"
+        "V(reset) - Press the reset button on every run. The guest does not shut down, and loses what it has not "
+        "written to its disks. Changes that require a restart are not applied. A VM that does not run is started.\n"
         "A transient VM is made persistent before it is stopped, saved, or restarted, because it would be lost.\n"
         "V(absent) - Power off and undefine the VM, with its firmware variables, TPM state, saved memory, and snapshot "
         "metadata. The disks are kept unless O(remove_disks=true).",
@@ -165,7 +167,7 @@ _GUEST_OPTIONS: dict[str, Any] = {
     ),
     "wait_for": option(
         "Condition to wait for after starting the VM: an IP address, the guest agent, or an SSH server. Only used if "
-        "O(state) is V(running) or V(restarted).\n"
+        "O(state) is V(running), V(restarted), or V(reset).\n"
         "The guest must respond in its current boot. If the VM is paused or stops, the module fails immediately.\n"
         "Ignored in check mode.",
         choices=list(WAITS),

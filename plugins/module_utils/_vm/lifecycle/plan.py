@@ -190,6 +190,10 @@ def _check_interruption(state: VmState, plan: Plan, context: PlanContext) -> Non
         raise ValidationError(
             f"VM '{state.name}' has a transient disk, whose changes cannot be saved; pause it, or shut it down."
         )
+    if state.live.findtext("on_reboot") == "destroy" and any(isinstance(step, power.Reset) for step in plan.changes):
+        raise ValidationError(
+            f"VM '{state.name}' runs with 'on_reboot: destroy', so a reset would power it off; set 'state: restarted'."
+        )
     only_restarts = _starts_vm(plan.changes) and all(
         isinstance(change, power.PowerTransition) for change in plan.changes
     )
@@ -274,7 +278,7 @@ def _warn_no_boot_device(spec: VmSpec) -> list[str]:
     if spec.template or spec.boot_once or spec.custom_xml or {*spec.devices, *spec.machine} & {*_BOOT_OPTIONS}:
         return []
     advice = "check the name, or set template, disks, or cdroms ('disks: []' for a VM without disks)."
-    if spec.state in ("running", "paused", "restarted"):
+    if spec.state in ("running", "paused", "restarted", "reset"):
         raise ValidationError(f"VM '{spec.name}' does not exist, and a new VM needs a boot device; {advice}")
     return [f"new VM without a boot device; {advice}"]
 

@@ -123,7 +123,7 @@ class StartOnce(PowerTransition):
 
 def is_start(change: Change) -> bool:
     """Return whether a change starts a VM, so that its guest boots or resumes."""
-    return isinstance(change, Start) or (isinstance(change, StartOnce) and not change.paused)
+    return isinstance(change, (Start, Reset)) or (isinstance(change, StartOnce) and not change.paused)
 
 
 @dataclass(frozen=True)
@@ -182,6 +182,15 @@ class Resume(PowerTransition):
         domain = require_domain(host, self.vm)
         with _unless_reached(lambda: domain.state()[0] == _RUNNING):
             domain.resume()
+
+
+class Reset(PowerTransition):
+    """Reset the machine without a shutdown of the guest. The QEMU process stays."""
+
+    summary, after = "reset", "running"
+
+    def apply(self, host: Hypervisor) -> None:
+        require_domain(host, self.vm).reset()
 
 
 class Save(PowerTransition):
@@ -256,6 +265,10 @@ def plan_power(vm: str, current: str, desired: str, timeout: int, force: bool) -
         ("paused", "stopped"): stop,
         ("paused", "saved"): [Save(vm)],
         ("paused", "restarted"): [*stop, Start(vm)],
+        ("stopped", "reset"): [Start(vm)],
+        ("saved", "reset"): [Start(vm), Reset(vm)],
+        ("running", "reset"): [Reset(vm)],
+        ("paused", "reset"): [Reset(vm), Resume(vm)],
     }
     return steps.get((current, desired), [])
 

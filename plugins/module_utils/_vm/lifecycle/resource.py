@@ -29,7 +29,7 @@ _INACTIVE_STATES = ("stopped", "saved", "absent")
 
 def needs_wait(spec: VmSpec) -> bool:
     """Return whether to wait for a VM. Only VMs that will be running are waited for."""
-    return (spec.wait_for != "none" or bool(spec.health_check)) and spec.state in ("running", "restarted")
+    return (spec.wait_for != "none" or bool(spec.health_check)) and spec.state in ("running", "restarted", "reset")
 
 
 def wait_until_ready(host: Hypervisor, spec: VmSpec, report: Report) -> None:

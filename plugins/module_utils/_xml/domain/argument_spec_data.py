@@ -18,7 +18,7 @@ INDEX: dict[str, Any] = json.loads(r"""
   "name": {"type": "str", "required": true},
   "state": {
    "type": "str",
-   "choices": ["present", "running", "stopped", "paused", "saved", "restarted", "absent"],
+   "choices": ["present", "running", "stopped", "paused", "saved", "restarted", "reset", "absent"],
    "default": "present"
   },
   "apply": {"type": "str", "choices": ["live", "next_boot", "restart"], "default": "live"},

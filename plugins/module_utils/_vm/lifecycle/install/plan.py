@@ -198,7 +198,7 @@ def _steps_while_running(spec: VmSpec, power: str, clean_up: Change, steps: Sequ
     stopped = spec.state == "stopped" and power != "saved"
     if stopped and spec.force:
         return [PowerOff(spec.name)]
-    if stopped or spec.state == "restarted":
+    if stopped or spec.state in ("restarted", "reset"):
         raise ValidationError(
             f"VM '{spec.name}' is being installed and cannot be {spec.state} now; wait for the installation with "
             "'state: running', or power off the VM with 'state: stopped' and 'force: true'."
