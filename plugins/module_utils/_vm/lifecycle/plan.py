@@ -123,6 +123,10 @@ def _plan_changes(spec: VmSpec, state: VmState | None, context: PlanContext) -> 
         plan.warnings += _warn_no_boot_device(spec)
         plan.changes += create.plan_creation(spec, effective, context)
     else:
+        if spec.inherited:
+            from .adopted import without_creation_defaults
+
+            spec = without_creation_defaults(spec, state)
         if spec.rebuild or not spec.keep_previous:
             from . import rebuild
 

@@ -182,7 +182,10 @@ def fleet_specs(params: Mapping[str, Any]) -> list[VmSpec]:
     Raise ValidationError, with the errors of all members, if any of them is invalid.
     """
     defaults = _set_options(params["defaults"])
-    members = ({"fleet": params["fleet"], **defaults, **_set_options(item)} for item in params["vms"])
+    members = (
+        {"fleet": params["fleet"], **defaults, **own, "inherited": tuple(name for name in defaults if name not in own)}
+        for own in map(_set_options, params["vms"])
+    )
     return read_specs(VmSpec.from_params, members)
 
 

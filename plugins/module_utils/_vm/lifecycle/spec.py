@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import uuid
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import field, fields, replace
 from typing import TYPE_CHECKING, Any
 
@@ -70,6 +70,8 @@ class VmSpec:
     force: bool = False
     remove_disks: bool = False
     timeout: int = 120
+    # Options that come from the defaults of a list.
+    inherited: Collection[str] = ()
 
     @property
     def shuts_down(self) -> bool:
