@@ -37,6 +37,8 @@ class OsRequirements:
     q35: bool
     efi: bool
     tpm: bool
+    # The ID of libosinfo, such as http://microsoft.com/win/11.
+    uri: str = ""
 
 
 def os_requirements(os_id: str) -> OsRequirements:
@@ -76,6 +78,7 @@ def requirements_of(system: Any) -> OsRequirements:
         efi=firmware.get("efi", False),
         # libosinfo has no property for a TPM. As in virt-install, an OS that does not support BIOS requires one.
         tpm=firmware.get("efi", False) and not firmware.get("bios", True),
+        uri=system.get_id(),
     )
 
 

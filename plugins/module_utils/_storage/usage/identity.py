@@ -85,6 +85,12 @@ def path_of(host: Hypervisor, image: Any) -> str:
     return _path(image, partial(_volume_path, host))
 
 
+def is_shared_file(host: Hypervisor, path: str) -> bool:
+    """Return whether a file is on one of the file systems that clusters use for disks. All support direct I/O."""
+    identities: Identities = host.cached("identities", lambda: Identities(host))
+    return identities.shared(path).partition(":")[0] in ("nfs", "gluster", "ceph", "gfs2", "ocfs2")
+
+
 def _path(image: Any, volume_path: Callable[[Location], str]) -> str:
     if isinstance(image, str):
         return image

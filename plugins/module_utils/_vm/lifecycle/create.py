@@ -31,6 +31,7 @@ from .macs import with_macs
 from .nic_traffic import plan_traffic, resolve_nics
 from .nics import FIXED_ADDRESSES, check_fixed, check_nics, fixed_record
 from .plan_context import PlanContext
+from .recommended import is_windows, record_system, windows_devices, windows_machine
 from .spec import VmSpec
 from .template_defaults import seed_to_remember, with_defaults
 
@@ -92,17 +93,19 @@ def plan_creation(requested: VmSpec, spec: VmSpec, context: PlanContext) -> list
     cloned = template is not None and not template.iso
     seed, ignition = plan_payloads(spec, domain_xml, pool, cloned, context)
     spec_devices = with_media(spec.name, spec.devices, None, context)
-    # For a clone, only the CPU and memory requirements of the operating system apply.
     requirements = _os_requirements(spec, template, context)
     devices = {**spec_devices, "disks": [disk.resolved for disk in disks]}
-    devices = _os_devices(None if cloned else requirements, devices)
+    devices = _os_devices(requirements, devices, cloned)
     check_nics(spec.name, devices["nics"], domain_xml, context)
     devices["nics"] = resolve_nics(domain_xml, devices["nics"], context)
     member = {"member": domain_xml.findtext("uuid")} if spec.record.get("fleet") else {}
     metadata = {**_template_metadata(requested, template), **spec.record, **member}
     edit_metadata(domain_xml, {**metadata, FIXED_ADDRESSES: fixed_record(domain_xml, devices["nics"])})
-    os_properties = _os_sizes(requirements) if cloned else _os_machine(requirements)
-    machine = {**_DEFAULTS, **os_properties, **DomainProperties.infer(spec.machine), **spec.machine}
+    machine = {**_DEFAULTS, **_os_machine(requirements), **DomainProperties.infer(spec.machine), **spec.machine}
+    if requirements and requirements.uri:
+        record_system(domain_xml, requirements.uri)
+    if is_windows(domain_xml):
+        machine, devices = windows_machine(machine, domain_xml.get("type")), windows_devices(devices, requested.devices)
     paths = (seed.path if seed else None, ignition.path if ignition else None)
     DesiredDomain(machine, devices, *paths).edit(domain_xml)
     if requested.custom_xml is not None:
@@ -178,20 +181,20 @@ def _os_sizes(os_requirements: OsRequirements | None) -> dict[str, Any]:
 
 
 def _os_machine(os_requirements: OsRequirements | None) -> dict[str, Any]:
-    """Return the domain properties for installing an operating system."""
+    """Return the domain properties that an operating system requires."""
     return {**_os_sizes(os_requirements), **({"firmware": "efi"} if os_requirements and os_requirements.tpm else {})}
 
 
 def _os_devices(
-    os_requirements: OsRequirements | None, devices: Mapping[str, Sequence[DeviceSpec]]
+    os_requirements: OsRequirements | None, devices: Mapping[str, Sequence[DeviceSpec]], cloned: bool
 ) -> dict[str, Sequence[DeviceSpec]]:
-    """Return the devices with models that the operating system has drivers for, unless they specify a model."""
+    """Return the devices with models that the operating system has drivers for. An image can have other drivers."""
     if os_requirements is None:
         return dict(devices)
     adapted = dict(devices)
-    if not os_requirements.virtio_disk:
+    if not (cloned or os_requirements.virtio_disk):
         adapted["disks"] = _with_field(devices.get("disks", ()), "bus", _FALLBACK_DISK_BUS)
-    if not os_requirements.virtio_net:
+    if not (cloned or os_requirements.virtio_net):
         adapted["nics"] = _with_field(devices.get("nics", ()), "model", _FALLBACK_NIC_MODEL)
     if os_requirements.tpm and "tpm" not in devices:
         adapted["tpm"] = device_class("tpm").parse({})

@@ -13,6 +13,7 @@ from typing import Any
 from ..._core.errors import ValidationError
 from ..._core.plan import Change, Plan
 from ..._core.units import MIB, format_size
+from ..._storage.image.preallocation import ALLOCATES_ALL
 from ..._storage.usage.changes import ResizeVolume
 from ..._storage.usage.formats import read_as
 from ..._storage.usage.pool_volumes import check_resize_support
@@ -20,10 +21,11 @@ from ..._storage.usage.state import VolumeState
 from ..._template.library.library import IMAGE, Template
 from ..._xml.domain.devices.cdrom import Cdrom, Floppy, RemovableDrive
 from ..._xml.domain.devices.device import SEED, DeviceSpec
-from ..._xml.domain.devices.disk import CREATE_ONLY, ROOT, Disk, format_of, image_location, source_of
+from ..._xml.domain.devices.disk import CREATE_ONLY, ROOT, Disk, format_of, image_location, preallocation, source_of
 from ..._xml.domain.ignition import ignition_volume
 from .disk_backends import DiskRequest, ProvisionedDisk, existing_volume, provision_disk
 from .plan_context import PlanContext
+from .recommended import disk_settings
 from .spec import VmSpec
 
 DEFAULT_POOL = "default"
@@ -45,7 +47,18 @@ def provision(
     New volumes are created in the pool of the disk, or else in `vm_pool`.
     """
     pool = disk.extra.get("pool") or vm_pool
-    return _provision(spec, disk, template if disk.name == ROOT else None, pool, context)
+    return tuned(_provision(spec, disk, template if disk.name == ROOT else None, pool, context), context)
+
+
+def tuned(new: ProvisionedDisk, context: PlanContext) -> ProvisionedDisk:
+    """Return a new disk with the settings that fit its storage. An existing file may be preallocated on purpose."""
+    if new.source_type == "network":
+        return new
+    fields, is_block = new.disk.fields, new.source_type == "block"
+    if preallocation(new.disk) in ALLOCATES_ALL:
+        fields = {"discard": "ignore", **fields}
+    settings = disk_settings(fields, is_block, context.is_shared(new.path), is_block or new.change is not None)
+    return replace(new, disk=replace(new.disk, fields={**settings, **fields}))
 
 
 def provision_clone(

@@ -44,11 +44,16 @@ def read_vms(
     for name in sorted(selected):
         with libvirt_errors(f"VM '{name}'"):
             status = statuses.get(name)
-            vm = read_facts(status, read_domain(status) if status else None, name, with_addresses, brief)
+            state = read_domain(status) if status else None
+            vm = read_facts(status, state, name, with_addresses, brief)
             if status and with_snapshots and name in snapshotted:
                 from . import snapshots
 
                 vm["status"]["snapshots"] = list(snapshots.snapshot_facts(host, status.domain))
+            if state and not brief:
+                from .advice import advice_for
+
+                vm["status"]["advice"] = advice_for(host, state.config)
             destination = "" if status else migrated_to(host, name)
             facts.append({**vm, "status": {"migrated_to": destination}} if destination else vm)
     return facts

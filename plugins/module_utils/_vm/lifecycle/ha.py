@@ -17,7 +17,11 @@ from ..._ha.vms.operation import Operation, with_cluster
 from .spec import VmSpec
 from .state import config_of
 
-_STATES = {**dict.fromkeys(("running", "paused", "restarted", "reset"), "running"), "stopped": "stopped", "absent": "stopped"}
+_STATES = {
+    **dict.fromkeys(("running", "paused", "restarted", "reset"), "running"),
+    "stopped": "stopped",
+    "absent": "stopped",
+}
 
 
 def with_ha(host: Hypervisor, resource: Resource[VmSpec], skip_moved: bool) -> Resource[VmSpec]:

@@ -75,8 +75,10 @@ _LIFECYCLE_OPTIONS: dict[str, Any] = {
         "Operating system of a new VM, by its libosinfo short ID, such as V(debian11) or V(win11). C(osinfo-query os) "
         "lists the IDs. The host needs the Python bindings of libosinfo (C(gir1.2-libosinfo-1.0) and C(python3-gi)).\n"
         "Defaults for O(vcpus) and O(memory) come from libosinfo. Without O(template), disks and network interfaces "
-        "get models that the operating system has drivers for, and the VM gets UEFI firmware and a TPM if the "
+        "get models that the operating system has drivers for. The VM gets UEFI firmware and a TPM if the "
         "operating system requires them.\n"
+        "Windows also gets Hyper-V features, a clock in local time, a tablet, and the empty CD-ROM drive V(drivers), "
+        "unless the options for them are set.\n"
         "Only used at creation. Defaults of the template take precedence."
     ),
     "clone": option(

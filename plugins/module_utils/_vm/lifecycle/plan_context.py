@@ -27,7 +27,7 @@ from ..._libvirt.pool_types import POOL_TYPES, PoolType
 from ..._network.virtual.ports import Port, read_port
 from ..._storage.osinfo.requirements import OsRequirements, os_requirements
 from ..._storage.usage.formats import known_format
-from ..._storage.usage.identity import Identities, path_of
+from ..._storage.usage.identity import Identities, is_shared_file, path_of
 from ..._storage.usage.in_use import Use, image_use
 from ..._storage.usage.kept_disks import kept_disks
 from ..._storage.usage.state import (
@@ -149,6 +149,10 @@ class PlanContext:
     def disk_kind(self, pool: str) -> str:
         """Return the libvirt disk type for volumes of a pool: `file` or `block`."""
         return "block" if self._pool_tree(pool).get("type") in _BLOCK_POOLS else "file"
+
+    def is_shared(self, path: str) -> bool:
+        """Return whether a file is on a file system that several hosts use."""
+        return is_shared_file(self._host, path)
 
     def pool_free(self, pool: str) -> int:
         """Return the free space of a pool in bytes."""

@@ -27,6 +27,8 @@ from .network_disk import READ_ONLY, Encryption, NetworkSource, NetworkSourceFie
 
 # Name of the boot disk, which is created from the template.
 ROOT = "root"
+# Cache modes that bypass the page cache of the host.
+DIRECT_CACHES = ("none", "directsync")
 
 _TARGET_PREFIXES = {"virtio": "vd", "scsi": "sd", "sata": "sd", "usb": "sd", "ide": "hd", "fdc": "fd"}
 _SOURCE_ATTRIBUTES = ("file", "dev", "name", "volume", "dir")
@@ -89,6 +91,15 @@ class Bus(Text):
             domain = _domain_of(node)
             node.find("target").set("dev", free_target(domain, value))
             provide_controller(domain, value)
+
+
+class CacheMode(Text):
+    """Cache mode of a disk. QEMU only supports native I/O without the page cache."""
+
+    def write(self, node: Any, value: Any) -> None:
+        super().write(node, value)
+        if value not in DIRECT_CACHES:
+            remove_all(node, "driver/@io[.='native']")
 
 
 def provide_controller(domain: Any, bus: str) -> None:
@@ -227,23 +238,24 @@ class Disk(Drive):
         "encrypted.\n"
         "Encryption cannot be added or removed later, but the secret can be changed.",
     )
-    cache = Text(
+    cache = CacheMode(
         "driver/@cache",
-        "Cache mode of the host. V(default) uses the default of QEMU.",
+        "Cache mode of the host. V(default) uses the default of QEMU. New disks on block devices and on shared file "
+        "systems get V(none).",
         choices=("default", "none", "writeback", "writethrough", "directsync", "unsafe"),
         default_word="default",
     )
     io = Text(
         "driver/@io",
         "I/O mode of the host. V(default) uses the default of QEMU. V(native) requires O(disks[].cache=none) or "
-        "O(disks[].cache=directsync).",
+        "O(disks[].cache=directsync), and ends with them. New disks on block devices get V(native).",
         choices=("default", "native", "threads", "io_uring"),
         default_word="default",
     )
     discard = Text(
         "driver/@discard",
         "Pass discard requests of the guest to the storage (V(unmap)) or ignore them (V(ignore)). V(default) uses the "
-        "default of QEMU.",
+        "default of QEMU. New volumes get V(unmap), unless they are preallocated or encrypted.",
         choices=("default", "unmap", "ignore"),
         default_word="default",
     )

@@ -114,6 +114,9 @@ class FakePlanContext(PlanContext):
     def disk_kind(self, pool: str) -> str:
         return "block" if pool in self.block_pools else "file"
 
+    def is_shared(self, path):
+        return path.startswith("/shared/")
+
     def pool_free(self, pool: str) -> int:
         return self.free_space
 

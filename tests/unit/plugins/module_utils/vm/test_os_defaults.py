@@ -25,11 +25,12 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import 
 
 from tests.unit.plugins.module_utils.vm.fake_context import TINY, FakePlanContext, make_plan, state, summaries
 
+WINDOWS = "http://microsoft.com/win/11"
 MODERN = OsRequirements("Modern", 2, 3 * GIB, 20 * GIB, True, True, True, True, False, False)
 SYSTEMS = {
     "modern": MODERN,
     "silent": replace(MODERN, vcpus=None, memory=None),
-    "windows": OsRequirements("Windows", 2, 4 * GIB, 64 * GIB, False, False, False, True, True, True),
+    "windows": OsRequirements("Windows", 2, 4 * GIB, 64 * GIB, False, False, False, True, True, True, WINDOWS),
 }
 WITH_OS = replace(TINY, name="osful", os="modern")
 UNKNOWN_OS = replace(TINY, name="strange", os="custom")
@@ -94,9 +95,53 @@ def test_defaults(params: dict[str, Any], expected: tuple[int, int, list[str], l
 
 @pytest.mark.parametrize(("params", "expected"), [({"os": "windows"}, True), ({"os": "modern"}, False), ({}, False)])
 def test_uefi_and_tpm_if_required(params: dict[str, Any], expected: bool) -> None:
-    tree = new_domain(**params)
-    assert (tree.find("os").get("firmware") == "efi", tree.find("devices/tpm") is not None) == (expected, expected)
-    assert new_domain(**params, template="tiny").find("devices/tpm") is None
+    for tree in (new_domain(**params), new_domain(**params, template="tiny")):
+        assert (tree.find("os").get("firmware") == "efi", tree.find("devices/tpm") is not None) == (expected, expected)
+    assert new_domain(**params, template="tiny", firmware="bios").find("os").get("firmware") is None
+
+
+def hyperv(tree):
+    return {node.tag for node in tree.iterfind("features/hyperv/*[@state='on']")}
+
+
+def test_windows_gets_the_features_that_its_hypervisor_has():
+    basic = {"relaxed", "vapic", "spinlocks"}
+    assert hyperv(new_domain(os="windows")) == basic
+    assert hyperv(new_domain(os="windows", domain_type="kvm")) == {
+        *basic,
+        "vpindex",
+        "synic",
+        "stimer",
+        "tlbflush",
+        "ipi",
+    }
+    assert hyperv(new_domain(os="windows", arch="aarch64", machine="virt")) == hyperv(new_domain(os="modern")) == set()
+
+
+def test_options_of_a_windows_vm_take_precedence():
+    own = new_domain(os="windows", domain_type="kvm", features={"hyperv": {"vapic": True}}, clock={"offset": "utc"})
+    assert (hyperv(own), own.find("clock").get("offset")) == ({"vapic"}, "utc")
+    without_timer = new_domain(os="windows", domain_type="kvm", clock={"timers": []}, cdroms=[], inputs=[])
+    assert "stimer" not in hyperv(without_timer)
+    assert not without_timer.xpath("clock/timer | devices/disk | devices/input")
+
+
+@pytest.mark.parametrize(
+    ("disk", "expected"),
+    [
+        ({"size": "1GiB"}, {"discard": "unmap"}),
+        ({"size": "1GiB", "preallocation": "falloc"}, {"discard": "ignore"}),
+        ({"size": "1GiB", "discard": "default"}, {}),
+        ({"size": "1GiB", "encryption": {"secret": "key"}}, {}),
+        ({"path": "/data/a.img", "format": "raw"}, {}),
+        ({"path": "/shared/a.img", "format": "raw"}, {"cache": "none"}),
+        ({"path": "/dev/sdb", "format": "raw"}, {"cache": "none", "io": "native", "discard": "unmap"}),
+        ({"path": "/dev/sdb", "format": "raw", "cache": "writeback"}, {"cache": "writeback", "discard": "unmap"}),
+    ],
+)
+def test_disks_get_the_settings_of_their_storage(disk, expected):
+    driver = new_domain(disks=[disk]).find("devices/disk/driver")
+    assert {name: value for name, value in driver.items() if name not in ("name", "type")} == expected
 
 
 def test_tpm_can_be_disabled() -> None:

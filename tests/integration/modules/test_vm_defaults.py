@@ -1,0 +1,70 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Recommended settings of new VMs, advice for existing ones, and the defaults of a list."""
+
+from __future__ import annotations
+
+from tests.integration.support.fixtures import TEMPLATE, assert_success
+from tests.integration.support.guests import run_in_guest
+from tests.integration.support.vms import plan
+
+FOREIGN = """
+<domain type='qemu'><name>{name}</name><memory unit='MiB'>32</memory><os><type arch='x86_64' machine='pc'>hvm</type></os>
+  <metadata><o:libosinfo xmlns:o='http://libosinfo.org/xmlns/libvirt/domain/1.0'>
+    <o:os id='http://microsoft.com/win/10'/></o:libosinfo></metadata>
+  <devices><disk type='file' device='disk'><driver type='qcow2'/><source file='/srv/shared/{name}.qcow2'/>
+    <target dev='hda' bus='ide'/></disk></devices>
+</domain>"""
+
+
+def advice(vm):
+    return assert_success(vm.modules(vm.host, "kvm_vm_info", names=[vm.name]))["vms"][0]["status"]["advice"]
+
+
+def test_space_that_the_guest_frees_returns_to_the_pool(vm):
+    disks = [{"name": "root"}, {"name": "data", "size": "32MiB"}]
+    result = vm.ensure_idempotent(template=TEMPLATE, nics=[], disks=disks, state="running", wait_for="agent")
+
+    def used():
+        return int(vm.lab.exec(vm.host, "du", "-m", result["vm"]["status"]["disks"]["data"]).split()[0])
+
+    run_in_guest(vm, "dd if=/dev/urandom of=/dev/vdb bs=1M count=16; sync")
+    assert used() >= 16
+    run_in_guest(vm, "blkdiscard /dev/vdb; sync")
+    assert used() < 4
+    assert advice(vm) == []
+
+
+def test_windows_starts_with_its_settings(vm):
+    """The VM has no Windows, and runs under emulation, so this only shows that libvirt and QEMU accept them."""
+    options = {"os": "win11", "memory": "128MiB", "vcpus": 1, "nics": [], "disks": [{"size": "1MiB"}]}
+    facts = vm.ensure_idempotent(**options, state="paused")["vm"]
+    assert (facts["firmware"], facts["clock"]["offset"]) == ("efi", "localtime")
+    assert vm.live.xpath("devices/tpm and devices/input[@type='tablet'] and features/hyperv/relaxed[@state='on']")
+    assert advice(vm) == []
+    volume = {"pool": "default", "volume": f"{vm.name}-drivers.iso"}
+    assert_success(
+        vm.modules(vm.host, "kvm_volume", pool="default", name=volume["volume"], capacity="1MiB", format="raw")
+    )
+    assert vm.ensure_idempotent(cdroms=[{"name": "drivers", **volume}])["restart_required"] == []
+    assert vm.live.xpath("devices/disk[@device='cdrom']/source")
+
+
+def test_foreign_vm_gets_advice_and_no_defaults_of_new_vms(vm):
+    vm.lab.libvirt(vm.host).defineXML(FOREIGN.format(name=vm.name))
+    before = vm.xml
+    defaults = {"template": TEMPLATE, "cloud_init": {"packages": ["vim"]}}
+    result = vm.modules(vm.host, "kvm_fleet", vms=[{"name": vm.name}], defaults=defaults)
+    assert (plan(result), result.get("warnings", []), vm.xml) == ([], [], before)
+
+    expected = ("cache: none", "discard: unmap", "bus: virtio", "guest_agent", "features.hyperv", "hypervclock")
+    assert [word in text for word, text in zip(expected, advice(vm), strict=True)] == [True] * len(expected)
+    vm.ensure(disks=[{"name": "hda", "cache": "none", "io": "native", "discard": "ignore"}])
+    assert len(advice(vm)) == len(expected) - 2
+    vm.ensure_idempotent(disks=[{"name": "hda", "cache": "writeback"}])
+    assert vm.config.find("devices/disk/driver").get("io") is None
+
+    vm.ensure(disks=[])
+    own = vm.modules(vm.host, "kvm_fleet", vms=[{"name": vm.name, **defaults}], defaults=defaults)
+    assert any("seed" in line for line in plan(own))
