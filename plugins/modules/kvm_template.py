@@ -151,6 +151,12 @@ options:
         another method.
       - Only used when the template is created.
     type: bool
+  renamed_from:
+    description:
+      - Earlier name of the template. All its versions in O(pool) get the name O(name).
+      - Only the descriptors change. The volumes keep their names, so linked clones keep running.
+      - Ignored if this O(version) exists under O(name).
+    type: str
   peers:
     description:
       - libvirt URIs of hosts that may already have the template, such as V(qemu+ssh://root@kvm1-storage/system). The

@@ -294,6 +294,7 @@ OPTIONS: dict[str, Any] = json.loads(r"""
   "name": {"type": "str", "required": true},
   "version": {"type": "str"},
   "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
+  "renamed_from": {"type": "str"},
   "src": {"type": "path"},
   "path": {"type": "path"},
   "url": {"type": "str"},

@@ -10,7 +10,8 @@ from tests.integration.support.guests import run_in_guest
 from tests.integration.support.vms import plan
 
 FOREIGN = """
-<domain type='qemu'><name>{name}</name><memory unit='MiB'>32</memory><os><type arch='x86_64' machine='pc'>hvm</type></os>
+<domain type='qemu'><name>{name}</name><memory unit='MiB'>32</memory>
+  <os><type arch='x86_64' machine='pc'>hvm</type></os>
   <metadata><o:libosinfo xmlns:o='http://libosinfo.org/xmlns/libvirt/domain/1.0'>
     <o:os id='http://microsoft.com/win/10'/></o:libosinfo></metadata>
   <devices><disk type='file' device='disk'><driver type='qcow2'/><source file='/srv/shared/{name}.qcow2'/>

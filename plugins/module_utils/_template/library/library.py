@@ -62,6 +62,8 @@ class Template:
     # installation medium; "firmware" for an appliance that needs UEFI.
     source: Mapping[str, str] = field(default_factory=dict)
     form: int = SCHEMA_VERSION
+    # Earlier names, the oldest first. The volumes keep the oldest one, because linked clones refer to the image.
+    former: tuple[str, ...] = ()
     # Keys of newer versions of the collection, which are preserved.
     unknown_keys: Mapping[str, Any] = field(default_factory=dict)
 
@@ -69,6 +71,11 @@ class Template:
     def label(self) -> str:
         """Return "name:version", the name by which VMs refer to the template."""
         return f"{self.name}:{self.version}"
+
+    @property
+    def stem(self) -> str:
+        """Return the name in the volumes of the template."""
+        return self.former[0] if self.former else self.name
 
     @property
     def iso(self) -> str:
@@ -88,19 +95,23 @@ class Template:
     @property
     def image(self) -> str:
         """Return the volume name of the image."""
-        return image_name(self.name, self.version)
+        return image_name(self.stem, self.version)
 
     @property
     def descriptor(self) -> str:
         """Return the volume name of the descriptor."""
-        return descriptor_name(self.name, self.version)
+        return descriptor_name(self.stem, self.version)
 
     def to_json(self) -> bytes:
         """Return the content of the descriptor."""
         content = {**self.unknown_keys, **{key: getattr(self, key) for key in _KEYS}}
+        # Releases that cannot rename templates find this one under its first name.
+        content.update({"name": self.stem, _RENAMED: [*self.former[1:], self.name]} if self.former else {})
         return (json.dumps(content, indent=2, sort_keys=True) + "\n").encode()
 
 
+# The key of a descriptor with the names that follow its key "name".
+_RENAMED = "renamed_to"
 # Keys of a descriptor and their types.
 _REQUIRED_KEYS: Mapping[str, Any] = {"name": str, "version": str, "capacity": int, "size": int, "sha256": str}
 _KEYS: Mapping[str, Any] = {
@@ -168,6 +179,9 @@ def read_descriptor(pool: str, path: str, content: bytes) -> Template | None:
     if not values.keys() >= _REQUIRED_KEYS.keys():
         return None
     values = values if values.get("form", 1) > 1 else _upgraded(values)
+    later = document.pop(_RENAMED, None)
+    if isinstance(later, list) and later and all(isinstance(name, str) and _NAME.fullmatch(name) for name in later):
+        values.update(name=later[-1], former=(values["name"], *later[:-1]))
     return Template(
         pool=pool, path=path, unknown_keys={key: document[key] for key in document if key not in _KEYS}, **values
     )
@@ -235,7 +249,8 @@ def _assumed_templates(host: Hypervisor) -> Iterator[Template]:
         defaults = params.get("defaults") or {}
         path = f"{pool_path(host, pool)}/{image_name(name, version)}"
         source = {"iso": params["iso"]} if params.get("iso") else {}
-        yield Template(name, version, pool, path, params.get("capacity") or 0, 0, "", defaults=defaults, source=source)
+        capacity, former = params.get("capacity") or 0, tuple(params.get("former_names") or ())
+        yield Template(name, version, pool, path, capacity, 0, "", defaults=defaults, source=source, former=former)
 
 
 def version_key(version: str) -> tuple[tuple[int, Any], ...]:
@@ -286,6 +301,11 @@ def expected_template(host: Hypervisor, reference: str) -> Template:
     name, _colon, version = reference.partition(":")
     version = FIRST_VERSION if version in ("", LATEST) else version
     return Template(name, version, "default", f"/{image_name(name, version)}", 0, 0, "")
+
+
+def is_renamed(host: Hypervisor, before: str, after: str) -> bool:
+    """Return whether a template has had the name `before`, and has the name `after` now."""
+    return any(template.name == after and before in template.former for template in all_templates(host))
 
 
 def _alternatives(templates: list[Template], name: str) -> list[str]:

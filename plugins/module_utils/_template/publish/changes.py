@@ -43,6 +43,8 @@ class ImportTemplate(Change):
     defaults: Mapping[str, Any] = field(default_factory=dict)
     timeout: int = 1800
     workdir: str = "/var/tmp"
+    # The earlier names of a template that has lost its image.
+    former: tuple[str, ...] = ()
 
     @property
     def needs_file(self) -> bool:
@@ -99,6 +101,7 @@ class ImportTemplate(Change):
             description=self.description,
             defaults=with_firmware(self.defaults, image.source),
             source=image.source,
+            former=self.former,
         )
 
 
@@ -138,6 +141,7 @@ class DescribeTemplate(Change):
 
 def _described(template: Template) -> dict[str, Any]:
     return {
+        "name": template.name,
         "os": template.os or "",
         "description": template.description or "",
         "defaults": dict(template.defaults),
@@ -152,6 +156,8 @@ class RemoveTemplate(Change):
     name: str
     version: str
     assume_unused: bool = False
+    # The name in the volumes of a renamed template.
+    stem: str = ""
 
     @property
     def summary(self) -> str:
@@ -167,7 +173,7 @@ class RemoveTemplate(Change):
 
     def apply(self, host: Hypervisor) -> None:
         """Delete the descriptor first, so that no VM is created from an image that is being deleted."""
-        names = [part(self.name, self.version) for part in (descriptor_name, image_name)]
+        names = [part(self.stem or self.name, self.version) for part in (descriptor_name, image_name)]
         deletion = Deletion(TEMPLATE, f"{self.name}:{self.version}", "the template was deleted")
         trash_volumes(host, [f"{self.pool}/{name}" for name in names], deletion, self.assume_unused)
         refresh(host.require_active_pool(self.pool))

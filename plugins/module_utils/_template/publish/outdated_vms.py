@@ -28,5 +28,7 @@ def outdated_vms(template: Template, vm_templates: Mapping[str, tuple[str, str]]
     """Return the VMs with an earlier version of the template, sorted. That version may be deleted."""
     current = version_key(template.version)
     return sorted(
-        vm for vm, (name, version) in vm_templates.items() if name == template.name and version_key(version) < current
+        vm
+        for vm, (name, version) in vm_templates.items()
+        if name in (template.name, *template.former) and version_key(version) < current
     )

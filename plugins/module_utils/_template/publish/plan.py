@@ -16,6 +16,7 @@ from ..library.library import Template, check_schema_version
 from .changes import DescribeTemplate, ImportTemplate, RemoveTemplate, no_space
 from .disk_source import AnySource, DiskSource
 from .firmware import with_firmware
+from .rename import renamed
 from .spec import TemplateSpec
 from .state import TemplateState
 
@@ -52,7 +53,9 @@ def _plan_removal(spec: TemplateSpec, current: TemplateState, other_templates: S
         )
     # Nothing can depend on the remains of an interrupted import or deletion.
     assume_unused = spec.assume_unused or not (current.template or current.orphan)
-    return Plan(spec.label, [RemoveTemplate(spec.pool, spec.name, str(spec.version), assume_unused)])
+    known = current.template or current.orphan
+    stem = known.stem if known and known.former else ""
+    return Plan(spec.label, [RemoveTemplate(spec.pool, spec.name, str(spec.version), assume_unused, stem)])
 
 
 def _other_pool_warning(pool: str, template: Template) -> str:
@@ -92,6 +95,7 @@ def _plan_import(
         defaults=spec.defaults or {},
         timeout=spec.timeout,
         workdir=spec.workdir,
+        former=current.orphan.former if current.orphan else (),
     )
     return Plan(spec.label, [change])
 
@@ -192,7 +196,7 @@ def _plan_description(spec: TemplateSpec, template: Template) -> Plan:
     defaults = None if spec.defaults is None else with_firmware(spec.defaults, template.source)
     if defaults is not None and not _same_defaults(defaults, template.defaults):
         changed_values["defaults"] = dict(defaults)
-    after = replace(template, **changed_values)
+    after = replace(renamed(template, spec.name), **changed_values)
     if after == template:
         return Plan(spec.label)
     check_schema_version(template)

@@ -15,14 +15,15 @@ from ..._core.plan import Outcome, Plan, Resource, converge
 from ..._storage.image.image_info import inspect_image
 from ..._storage.usage.in_use import image_use
 from ..._storage.usage.state import is_assumed, pool_free, pool_path
-from ..library.library import SCHEMA_VERSION, Template, all_templates, image_name
+from ..library.library import SCHEMA_VERSION, Template, all_templates
 from .changes import DescribeTemplate, ImportTemplate, RemoveTemplate
 from .disk_source import AnySource
 from .iso_source import IsoSource, IsoSpec
 from .plan import is_same_source, plan, with_descriptor_values
+from .rename import plan_other_versions, read_named, with_renames
 from .shared_import import check_not_importing
 from .spec import TemplateSpec
-from .state import TemplateState, read_current, require_writable, template_facts, template_pool, versions_in
+from .state import TemplateState, require_writable, template_facts, template_pool, versions_in
 
 if TYPE_CHECKING:
     from .from_peer import FromPeer
@@ -33,7 +34,7 @@ _UNKNOWN_FACTS = ("checksum", "size")
 
 def converge_templates(host: Hypervisor, specs: Sequence[TemplateSpec], dry_run: bool) -> list[Outcome]:
     """Bring templates to the desired state."""
-    outcomes = converge(host, TEMPLATE, [_with_version(host, spec) for spec in specs], dry_run=dry_run)
+    outcomes = converge(host, TEMPLATE, [_with_version(host, spec) for spec in with_renames(specs)], dry_run=dry_run)
     for outcome in outcomes:
         if dry_run and not outcome.error:
             outcome.facts = _expected_facts(host, outcome)
@@ -42,9 +43,9 @@ def converge_templates(host: Hypervisor, specs: Sequence[TemplateSpec], dry_run:
 
 def _expected_facts(host: Hypervisor, outcome: Outcome) -> dict[str, Any]:
     """Return the facts of a template after its plan is applied."""
-    for change in outcome.plan.changes:
+    for change in outcome.plan.changes[::-1]:
         if isinstance(change, ImportTemplate):
-            path = f"{pool_path(host, change.pool)}/{image_name(change.name, change.version)}"
+            path = f"{pool_path(host, change.pool)}/{change.expected('').image}"
             facts = template_facts(change.expected(path))
             return {key: value for key, value in facts.items() if key not in _UNKNOWN_FACTS}
         if isinstance(change, DescribeTemplate):
@@ -68,6 +69,7 @@ def _with_version(host: Hypervisor, spec: TemplateSpec) -> TemplateSpec:
 
 def _plan(host: Hypervisor, spec: TemplateSpec) -> Plan:
     state = _read_state(host, spec)
+    others = plan_other_versions(host, spec, state)
     if state.image and not state.template:
         check_not_importing(host, spec.pool, spec.name, str(spec.version), state.image)
     if spec.state == "present" and state.template is None and not is_assumed(host, spec.pool):
@@ -94,6 +96,7 @@ def _plan(host: Hypervisor, spec: TemplateSpec) -> Plan:
             f"Template '{spec.label}' is not available from its peers and has no other source: {' '.join(warnings)}"
         )
     result = plan(spec, state, source, [] if state.template else _in_other_pools(host, spec))
+    result.changes[:0] = others
     result.warnings += warnings
     return result
 
@@ -136,15 +139,15 @@ def _with_vm_defaults(host: Hypervisor, spec: TemplateSpec, state: TemplateState
     return replace(spec, defaults=capture.defaults_from_vm(host, spec.capture.name))
 
 
-def _read_state(host: Hypervisor, spec: TemplateSpec) -> TemplateState:
+def _read_state(host: Hypervisor, spec: TemplateSpec, with_users: bool = True) -> TemplateState:
     """Return the state of the template. The users of its image are only read before a deletion."""
     if is_assumed(host, spec.pool):
         return TemplateState(free=pool_free(host, spec.pool))
     pool = template_pool(host, spec.pool)
     if spec.version is None:
         return TemplateState()
-    state = read_current(host, pool, spec.name, spec.version)
-    if spec.state == "present" or not state.path:
+    state = read_named(host, pool, spec)
+    if spec.state == "present" or not (with_users and state.path):
         return state
     use = image_use(host).use_of(state.path)
     return replace(state, users=use.users, doubts=use.doubts if state.template or state.orphan else ())
@@ -159,7 +162,7 @@ def _in_other_pools(host: Hypervisor, spec: TemplateSpec) -> list[Template]:
 
 
 def _facts(host: Hypervisor, spec: TemplateSpec) -> dict[str, Any]:
-    state = _read_state(host, replace(spec, state="present"))
+    state = _read_state(host, spec, with_users=False)
     if state.template is not None:
         return template_facts(state.template)
     return {"name": spec.name, **({"version": spec.version} if spec.version else {}), "state": "absent"}

@@ -33,6 +33,7 @@ def template_options() -> dict[str, Any]:
         "name": {"type": "str", "required": True},
         "version": {"type": "str"},
         "state": {"type": "str", "choices": list(STATES), "default": "present"},
+        "renamed_from": {"type": "str"},
         "src": {"type": "path"},
         "path": {"type": "path"},
         "url": {"type": "str"},
@@ -75,6 +76,9 @@ class TemplateSpec:
     version: str | None = None
     state: str = "present"
     pool: str = "default"
+    renamed_from: str | None = None
+    # All versions of the template in the list of this task.
+    listed: tuple[str | None, ...] = ()
     origin: ImageRef | None = None
     capture: DiskSourceSpec | None = None
     # URIs of hypervisors that may have the template.
@@ -102,6 +106,9 @@ class TemplateSpec:
         if params["state"] == "present" and version is None:
             version = FIRST_VERSION
         check_template_name(name, FIRST_VERSION if version is None else version)
+        former = params.get("renamed_from") or None
+        if former and ":" in former:
+            raise ValidationError(f"Template '{name}': all versions are renamed; remove the version from renamed_from.")
         if max(len(name), len(version or "")) > _MAX_LENGTH:
             raise ValidationError(
                 f"Template '{name[:40]}…': name and version must not exceed {_MAX_LENGTH} characters each."
@@ -111,6 +118,7 @@ class TemplateSpec:
                 name=name,
                 version=version,
                 workdir=workdir,
+                renamed_from=None if former == name else former,
                 **(_sources(params) if params["state"] == "present" else {}),
                 peers=peer_uris(params.get("peers") or ()),
                 defaults=_defaults(params.get("defaults")),

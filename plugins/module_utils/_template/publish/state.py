@@ -17,7 +17,7 @@ from ..._storage.usage.in_use import image_use
 from ..._storage.usage.state import free_space, pool_path, refresh
 from ..._storage.usage.volume_names import listed_names
 from ..._xml.xml import parse_xml
-from ..library.library import DESCRIPTOR, IMAGE, Template, descriptor_name, image_name, read_descriptor
+from ..library.library import DESCRIPTOR, IMAGE, Template, descriptor_name, image_name, read_descriptor, templates_of
 
 # Pool types with files as volumes, which support any name and size.
 _FILE_POOLS = ("dir", "fs", "netfs")
@@ -77,7 +77,7 @@ def require_writable(host: Hypervisor, name: str) -> None:
 
 
 def read_current(host: Hypervisor, pool: Any, name: str, version: str) -> TemplateState:
-    """Return the state of a template in an active, refreshed pool."""
+    """Return the state of a template in an active, refreshed pool. `name` is the one in its volumes."""
     image = host.volume(pool, image_name(name, version))
     free = free_space(host, pool)
     if image is None:
@@ -94,7 +94,7 @@ def read_template(host: Hypervisor, pool: Any, name: str, version: str, path: st
     if volume is None:
         return None
     template = read_descriptor(pool.name(), path, download_bytes(host, volume))
-    return template if template and (template.name, template.version) == (name, version) else None
+    return template if template and (template.stem, template.version) == (name, version) else None
 
 
 def volume_stamp(volume: Any) -> VolumeStamp | None:
@@ -113,14 +113,10 @@ def volume_stamp(volume: Any) -> VolumeStamp | None:
 def versions_in(host: Hypervisor, pool: Any, name: str) -> list[str]:
     """Return the versions of a template in a pool, sorted, including incomplete ones."""
     suffixes = {volume[len(name) + 1 :] for volume in listed_names(host, pool) if volume.startswith(f"{name}+")}
-    return sorted(
-        {
-            suffix[: -len(extension)]
-            for suffix in suffixes
-            for extension in (IMAGE, DESCRIPTOR)
-            if suffix.endswith(extension)
-        }
-    )
+    versions = {suffix[: -len(end)] for suffix in suffixes for end in (IMAGE, DESCRIPTOR) if suffix.endswith(end)}
+    templates = list(templates_of(host, pool))
+    versions -= {template.version for template in templates if template.stem == name}
+    return sorted(versions | {template.version for template in templates if template.name == name})
 
 
 def refresh_all(host: Hypervisor) -> None:
@@ -152,6 +148,7 @@ def template_facts(template: Template) -> dict[str, Any]:
         "capacity": template.capacity,
         "size": template.size,
         "format": template.format,
+        **({"former_names": list(template.former)} if template.former else {}),
     }
 
 

@@ -123,10 +123,7 @@ def _plan_changes(spec: VmSpec, state: VmState | None, context: PlanContext) -> 
         plan.warnings += _warn_no_boot_device(spec)
         plan.changes += create.plan_creation(spec, effective, context)
     else:
-        if spec.inherited:
-            from .adopted import without_creation_defaults
-
-            spec = without_creation_defaults(spec, state)
+        spec, state = _with_origin(spec, state, context, plan)
         if spec.rebuild or not spec.keep_previous:
             from . import rebuild
 
@@ -151,6 +148,20 @@ def _plan_changes(spec: VmSpec, state: VmState | None, context: PlanContext) -> 
     if state is None or _starts_vm(plan.changes):
         context.check_maintenance(spec.name)
     return plan
+
+
+def _with_origin(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> tuple[VmSpec, VmState]:
+    """Return the specification and the state of an existing VM that has no template, or a renamed one."""
+    if spec.inherited:
+        from .adopted import without_creation_defaults
+
+        spec = without_creation_defaults(spec, state)
+    template = (spec.template or "").partition(":")[0]
+    if template and state.record.get("template", template) != template:
+        from .template_name import follow_template
+
+        state = follow_template(template, state, context, plan)
+    return spec, state
 
 
 def _check_expected(spec: VmSpec, state: VmState | None) -> None:

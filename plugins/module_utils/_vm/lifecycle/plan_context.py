@@ -41,7 +41,7 @@ from ..._storage.usage.state import (
     read_volume,
     volume_state,
 )
-from ..._template.library.library import Template, expected_template
+from ..._template.library.library import Template, expected_template, is_renamed
 from ..._xml.domain.default_domain import Platform, select_platform
 from ..._xml.domain.devices.interface import mac_of
 from ..._xml.xml import parse_xml, remove_element, to_xml
@@ -124,6 +124,10 @@ class PlanContext:
     def template(self, label: str) -> Template:
         """Return a template by name or name:version; raise NotFoundError if it does not exist."""
         return self._host.cached(f"template {label}", lambda: expected_template(self._host, label))
+
+    def is_renamed_template(self, before: str, after: str) -> bool:
+        """Return whether the template with the name `after` has had the name `before`."""
+        return is_renamed(self._host, before, after)
 
     def check_template(self, template: Template, overridden: Collection[str]) -> None:
         """Raise ValidationError if a template cannot be cloned.

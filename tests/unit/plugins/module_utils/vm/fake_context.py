@@ -98,6 +98,9 @@ class FakePlanContext(PlanContext):
             raise NotFoundError(f"Template '{label}' does not exist.")
         return matches[-1]
 
+    def is_renamed_template(self, before, after):
+        return any(template.name == after and before in template.former for template in self.templates)
+
     def check_template(self, template: Template, overridden: Collection[str]) -> None:
         """Accept all templates."""
 
