@@ -88,7 +88,7 @@ DEFAULTS: list[tuple[dict[str, Any], tuple[int, int, list[str], list[str]]]] = [
 def test_defaults(params: dict[str, Any], expected: tuple[int, int, list[str], list[str]]) -> None:
     tree = new_domain(**params)
     sizes = (int(tree.findtext("vcpu")), int(tree.findtext("memory")) // 2**20)
-    buses = [node.get("bus") for node in tree.iterfind("devices/disk/target")]
+    buses = [node.get("bus") for node in tree.iterfind("devices/disk[@device='disk']/target")]
     models = [node.get("type") for node in tree.iterfind("devices/interface/model")]
     assert (*sizes, buses, models) == expected
 
