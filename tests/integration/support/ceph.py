@@ -63,7 +63,8 @@ uuid=$(cat /proc/sys/kernel/random/uuid)
 key=$(ceph-authtool -p -n osd.0 {_FOLDER}/osd/keyring)
 echo '{{"cephx_secret": "'$key'"}}' | ceph osd new $uuid -i -
 ceph-osd -i 0 --mkfs --osd-uuid $uuid
-ceph-osd -i 0
+# The default directory of Ceph 18 on Debian 13 is a relative path, and RBD needs its classes.
+ceph-osd -i 0 --osd-class-dir /usr/lib/*/rados-classes
 until ceph osd stat | grep -q '1 up'; do sleep 0.1; done
 """
 _STOP = f"""
