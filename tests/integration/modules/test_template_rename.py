@@ -36,7 +36,7 @@ def test_clones_follow_their_template_without_a_rebuild(vm, template):
 
     assert plan(template(version="1", state="absent")) == plan(template(state="absent")) == []
     assert "was renamed to 'shop', which keeps its volumes" in template(path=f"{IMAGES}/other.raw")["msg"]
-    assert f"in use by {vm.name}" in template(name="shop", version="1", state="absent")["msg"]
+    assert f"{vm.name}; delete them first" in template(name="shop", version="1", state="absent")["msg"]
     vm.ensure(state="absent", remove_disks=True, trash_days=0)
     assert_success(template(name="shop", version="1", state="absent"))
     assert_success(template(name="web", version="2", renamed_from="shop"))

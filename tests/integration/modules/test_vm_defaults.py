@@ -20,7 +20,7 @@ FOREIGN = """
 
 
 def advice(vm):
-    return assert_success(vm.modules(vm.host, "kvm_vm_info", names=[vm.name]))["vms"][0]["status"]["advice"]
+    return assert_success(vm.modules(vm.host, "kvm_vm_info", names=[vm.name]))["status"][vm.name]["advice"]
 
 
 def test_space_that_the_guest_frees_returns_to_the_pool(vm):
@@ -28,7 +28,7 @@ def test_space_that_the_guest_frees_returns_to_the_pool(vm):
     result = vm.ensure_idempotent(template=TEMPLATE, nics=[], disks=disks, state="running", wait_for="agent")
 
     def used():
-        return int(vm.lab.exec(vm.host, "du", "-m", result["vm"]["status"]["disks"]["data"]).split()[0])
+        return int(vm.lab.exec(vm.host, "du", "-m", result["status"]["disks"]["data"]).split()[0])
 
     run_in_guest(vm, "dd if=/dev/urandom of=/dev/vdb bs=1M count=16; sync")
     assert used() >= 16
