@@ -124,6 +124,8 @@ status:
     incomplete: {description: Whether the creation of the VM was interrupted., type: bool, returned: always}
     installing: {description: "Whether an installation by O(install) is in progress, or has ended but is not yet
       recorded as complete.", type: bool, returned: always}
+    advice: {description: Recommended settings that the VM lacks., type: list, elements: str,
+      returned: by M(kvmops.datacenter.kvm_vm_info)}
     copy_of: {description: UUID of the member of a fleet from which this VM was copied. See O(fleet)., type: str,
       returned: if another program has copied the VM with its metadata}
     migrated_to: {description: Host that the VM was migrated to with M(kvmops.datacenter.kvm_migrate)., type: str,
