@@ -80,7 +80,7 @@ def test_update_option(vm: Vm, first: dict[str, Any], options: dict[str, Any], f
 
 DISKS: list[tuple[dict[str, Any], str, str]] = [
     ({"cache": "writeback"}, "driver/@cache", "writeback"),
-    ({"discard": "unmap"}, "driver/@discard", "unmap"),
+    ({"discard": "ignore"}, "driver/@discard", "ignore"),
     ({"serial": "S-1"}, "serial/text()", "S-1"),
     ({"bus": "scsi"}, "target/@bus", "scsi"),
     ({"readonly": True}, "name(readonly)", "readonly"),
