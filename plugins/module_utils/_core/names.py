@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Sequence
 from typing import Any
 
@@ -33,6 +34,6 @@ def check_name(object_type: str, name: Any) -> str:
 
 def check_unique(label: str, values: Sequence[str]) -> None:
     """Raise ValidationError if a value occurs twice in the list of a task. `label` begins the message."""
-    duplicates = sorted({value for value in values if values.count(value) > 1})
+    duplicates = sorted(value for value, count in Counter(values).items() if count > 1)
     if duplicates:
         raise ValidationError(f"{label} '{duplicates[0]}' is set more than once in the list; it must be unique.")
