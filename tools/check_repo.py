@@ -30,6 +30,8 @@ NOT_IN_SITE = {
     "kvm_vm",
     "kvm_volume",
 }
+# These connect to no host, so they have no option uri, and are not in the action group.
+ON_CONTROL_NODE = {"kvm_placement"}
 FRAGMENT = "kvmops.datacenter.kvm"
 MAX_FILE_SIZE = 300 * 1024
 HEADER = (
@@ -66,8 +68,9 @@ def constant(source: str, name: str) -> str:
 
 
 def modules(root: Path) -> dict[str, Path]:
-    """Return the files of all public modules by name."""
-    return {file.stem: file for file in sorted(root.glob("plugins/modules/[!_]*.py"))}
+    """Return the files of all public modules that run on hosts, by name."""
+    files = sorted(root.glob("plugins/modules/[!_]*.py"))
+    return {file.stem: file for file in files if file.stem not in ON_CONTROL_NODE}
 
 
 def action_group_problems(root: Path) -> Iterator[str]:
@@ -101,7 +104,7 @@ def readme_problems(root: Path) -> Iterator[str]:
     """Yield modules that are not in a table of the README."""
     text = (root / "README.md").read_text(encoding="utf-8")
     rows = [line for line in text.splitlines() if line.startswith("|")]
-    missing = [name for name in modules(root) if not any(f"`{name}`" in row for row in rows)]
+    missing = [name for name in (*modules(root), *ON_CONTROL_NODE) if not any(f"`{name}`" in row for row in rows)]
     yield from (f"README.md: {name} is not in a table" for name in missing)
 
 

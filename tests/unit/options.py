@@ -16,9 +16,11 @@ from unittest import mock
 
 from ansible.module_utils.testing import patch_module_args
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import KvmModule
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._placement.options import SPEC
 
 ROOT = Path(__file__).resolve().parents[2]
-MODULES = sorted(path.stem for path in (ROOT / "plugins" / "modules").glob("kvm_*.py"))
+# The modules that run on hosts.
+MODULES = sorted({path.stem for path in (ROOT / "plugins" / "modules").glob("kvm_*.py")} - {"kvm_placement"})
 PACKAGE = "ansible_collections.kvmops.datacenter.plugins.modules"
 # Options for a list of objects. They exclude the options of a single object.
 LISTS = ("networks", "pools", "templates", "volumes")
@@ -44,6 +46,8 @@ class _SpecFoundError(Exception):
 
 def spec_of(module: str) -> Spec:
     """Return the argument spec of a module."""
+    if module == "kvm_placement":
+        return SPEC
     with mock.patch.object(KvmModule, "__init__", side_effect=_SpecFoundError) as init:
         try:
             importlib.import_module(f"{PACKAGE}.{module}").main()

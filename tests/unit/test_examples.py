@@ -18,6 +18,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.arguments 
 from tests.unit.options import MODULES, PACKAGE, ROOT, spec_of
 
 COLLECTION = "kvmops.datacenter."
+ALL = [*MODULES, "kvm_placement"]
 # Inventory variables with their module, and their additional keys.
 LISTS = {
     "kvm_networks": ("kvm_network", set()),
@@ -43,7 +44,7 @@ def calls(part: Any) -> Iterator[tuple[str, dict[str, Any]]]:
     elif isinstance(part, dict):
         for name, value in part.items():
             module, extra_keys = LISTS.get(name, ("", set()))
-            if str(name).removeprefix(COLLECTION) in MODULES and isinstance(value, dict):
+            if str(name).removeprefix(COLLECTION) in ALL and isinstance(value, dict):
                 yield name.removeprefix(COLLECTION), value
             elif name in ("kvm_cluster_networks", "kvm_uplinks"):
                 yield "kvm_host_network", {name.rpartition("_")[2]: value}
@@ -73,7 +74,7 @@ def test_examples_in_documentation(file: Any) -> None:
     assert errors(list(documents(file.read_text(), file.suffix == ".md"))) == []
 
 
-@pytest.mark.parametrize("module", MODULES)
+@pytest.mark.parametrize("module", ALL)
 def test_examples_of_modules(module: str) -> None:
     examples = yaml.safe_load(importlib.import_module(f"{PACKAGE}.{module}").EXAMPLES)
     assert list(calls(examples))

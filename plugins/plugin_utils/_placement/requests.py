@@ -1,0 +1,126 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The requests of kvm_placement: plain data in, plain data out."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from ...module_utils._core.errors import ValidationError
+from .balancing import balance
+from .inputs import read_cluster
+from .model import OFF, UNREACHABLE, UP, Entry, Host, Vm, names_of, put
+from .placing import place_well
+from .policy import POWER_SAVING, Policy, read_policy
+from .power import can_switch, switch
+from .quotas import check_quotas
+from .reserve import losses
+from .rules import Names, broken_rules, read_rules
+
+Result = dict[str, Any]
+_SHOWN = 8
+
+
+def answer(options: Entry) -> Result:
+    """Return the result for the options of the module. `problems` has the reasons why the request is impossible.
+
+    Raise ValidationError if the options are invalid.
+    """
+    request, policy = options.get("request") or "place", read_policy(options.get("policy") or {})
+    if bool(options.get("evacuate")) != (request == "evacuate"):
+        raise ValidationError("evacuate names the hosts of 'request: evacuate'; set both, or neither.")
+    hosts, vms = read_cluster(options["hosts"], options.get("vms") or (), policy)
+    warnings: list[str] = []
+    rules = read_rules(options.get("affinity") or (), hosts, vms, warnings)
+    existing, silent = [vm for vm in vms if vm.origin], [host.name for host in hosts if host.state == UNREACHABLE]
+    quotas = check_quotas(options.get("quotas") or (), existing, vms if request == "place" else existing, silent)
+    before = {host.name: round(host.load(), 1) for host in hosts}
+    result: Result = {"problems": quotas[2], "quotas": quotas[0], "warnings": warnings + quotas[1]}
+    result |= {"explanations": {}, "moves": [], "power_off": [], "power_on": []}
+    if request == "place" and not result["problems"]:
+        result |= _place([vm for vm in vms if not vm.origin], hosts, policy)
+    elif request == "evacuate":
+        result |= _evacuate(options["evacuate"], hosts, policy)
+    elif request == "rebalance":
+        result["moves"] = balance(hosts, rules, policy).results()
+        off, on = switch(hosts, policy) if policy.name == POWER_SAVING else ([], [])
+        result |= {"power_off": [host.name for host in off], "power_on": [host.name for host in on]}
+    if request == "check_reserve" or policy.ha_reservation:
+        _check_reserve(result, hosts, policy, "problems" if request == "check_reserve" else "warnings")
+    broken = broken_rules(rules)
+    if request == "check_rules":
+        result["problems"] += [_broken(rule) for rule in broken if rule["hard"]]
+    return {
+        **result,
+        "broken_rules": broken,
+        "placement": {vm.name: vm.host.name for vm in vms if vm.host},
+        "load": {host.name: {"before": before[host.name], "after": round(host.load(), 1)} for host in hosts},
+    }
+
+
+def _broken(rule: Entry) -> str:
+    places = ", ".join(f"{vm} on {host}" for vm, host in rule["vms"].items())
+    return f"Rule '{rule['rule']}' is broken by {places}; rebalance the cluster."
+
+
+def _check_reserve(result: Result, hosts: Sequence[Host], policy: Policy, key: str) -> None:
+    found = list(losses(hosts, policy))
+    result["reserve"] = {host.name: [vm.name for vm in vms] for host, vms in found}
+    result[key] += [
+        f"After the loss of {host.name}, no room is left for {names_of(vms)}; add a host, or stop other VMs."
+        for host, vms in found
+    ]
+
+
+def _place(vms: Sequence[Vm], hosts: Sequence[Host], policy: Policy) -> Result:
+    """Place all VMs or none. Power saving switches hosts on if those that are on have no room."""
+    choices, woken = place_well(vms, hosts, policy), []
+    if policy.name == POWER_SAVING and not all(vm.host for vm in vms):
+        woken = [host for host in hosts if host.state == OFF and can_switch(host)]
+    if woken:
+        put(vms, None)
+        for host in woken:
+            host.state = UP
+        choices = place_well(vms, hosts, policy)
+    explanations = {vm.name: choice.explain(vm.host, policy) for group, choice in choices for vm in group}
+    explanations = dict(sorted(explanations.items()))
+    problems = [_homeless(name, found["rejected"]) for name, found in explanations.items() if not found["host"]]
+    for vm in vms if problems else ():
+        vm.put(vm.origin)
+    for host in woken:
+        host.state = UP if any(vm.origin is not host for vm in host.vms.values()) else OFF
+    power_on = [host.name for host in woken if host.state == UP]
+    return {"explanations": explanations, "problems": problems, "power_on": power_on}
+
+
+def _homeless(name: str, rejected: dict[str, str]) -> str:
+    hosts: dict[str, list[str]] = {}
+    for host, reason in sorted(rejected.items()):
+        hosts.setdefault(reason, []).append(host)
+    reasons = [
+        f"{', '.join(names[:_SHOWN])}{' and others' * (len(names) > _SHOWN)} ({reason})"
+        for reason, names in hosts.items()
+    ]
+    more = " See explanations for the other hosts." if len(reasons) > _SHOWN else ""
+    return f"VM '{name}' fits on no host: {'; '.join(reasons[:_SHOWN]) or 'hosts is empty'}.{more}"
+
+
+def _evacuate(words: Sequence[str], hosts: Sequence[Host], policy: Policy) -> Result:
+    """No VM goes to a host that another one leaves, so the migrations can have any order."""
+    missing: list[str] = []
+    sources = Names(hosts).find(words, missing)
+    if missing:
+        raise ValidationError(f"evacuate: no host matches '{missing[0]}'; choose from {names_of(hosts)}.")
+    vms = sorted((vm for host in sources for vm in host.vms.values()), key=lambda vm: vm.name)
+    for host in sources:
+        host.state = "maintenance" if host.state == UP else host.state
+    put(vms, None)
+    result = _place(vms, hosts, policy)
+    moves = [
+        {"step": 1, "vm": vm.name, "from": vm.origin.name, "to": vm.host.name}
+        for vm in vms
+        if vm.origin and vm.host and vm.host is not vm.origin
+    ]
+    return {**result, "moves": [{**move, "reason": result["explanations"][move["vm"]]["reason"]} for move in moves]}
