@@ -13,7 +13,7 @@ from typing import Any
 from ...module_utils._core.libs import libvirt
 from ...module_utils._vm.guest.addresses import addresses_from
 from ...module_utils._vm.guest.host_networks import HostNetworks
-from .parallel import run_parallel
+from ...module_utils._vm.guest.parallel import run_parallel
 
 # For each guest, IP addresses by MAC address.
 Addresses = dict[str, dict[str, list[str]]]

@@ -11,8 +11,8 @@ from itertools import chain, repeat
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory import parallel as module
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.parallel import run_parallel
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest import parallel as module
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest.parallel import run_parallel
 
 from tests.unit.clock import Clock
 
