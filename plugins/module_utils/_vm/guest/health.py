@@ -5,15 +5,14 @@
 
 from __future__ import annotations
 
-import json
 import socket
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
-from ..._core.libs import libvirt, libvirt_qemu
+from ..._core.errors import KvmError
+from . import process
 from .addresses import guest_addresses
-
-_AGENT_TIMEOUT = 5  # seconds
+from .agent import Agent
 
 
 class HealthCheck:
@@ -32,22 +31,18 @@ class HealthCheck:
         return any(_accepts(ip, self._port) for ips in guest_addresses(self._domain).values() for ip in ips)
 
     def _command_succeeds(self) -> bool:
-        path, *arguments = self._command or ()
+        agent = Agent(self._domain)
         try:
             if self._process is None:
-                self._process = self._agent("guest-exec", {"path": path, "arg": arguments})["pid"]
-            status = self._agent("guest-exec-status", {"pid": self._process})
-        except libvirt.libvirtError:
-            # The agent does not respond yet, the program does not exist, or the guest was restarted.
+                self._process = process.start(agent, self._command or (), capture=False)
+            ended = process.poll(agent, self._process)
+        except KvmError:
+            # The agent does not respond yet, the program does not exist, or the guest is frozen or was restarted.
             self._process = None
             return False
-        if status["exited"]:
+        if ended:
             self._process = None
-        return bool(status["exited"] and status.get("exitcode") == 0)
-
-    def _agent(self, command: str, arguments: Mapping[str, Any]) -> Any:
-        request = json.dumps({"execute": command, "arguments": arguments})
-        return json.loads(libvirt_qemu.qemuAgentCommand(self._domain, request, _AGENT_TIMEOUT, 0))["return"]
+        return ended is not None and ended.code == 0
 
 
 def _accepts(ip: str, port: int | None) -> bool:
