@@ -19,8 +19,16 @@ from typing import Any
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
+from ..guest.agent import clean
 
-_THAW = "import libvirt, sys; libvirt.open(sys.argv[1]).lookupByUUIDString(sys.argv[2]).fsThaw()"
+# It succeeds if the VM is no longer active on this host.
+_THAW = (
+    "import libvirt, sys; "
+    "[vm.fsThaw() for vm in libvirt.open(sys.argv[1]).listAllDomains(1) if vm.UUIDString() == sys.argv[2]]"
+)
+# By default, a timer can be a minute late. The thaw fails while the VM is paused, or libvirt or the agent is busy.
+_PROPERTIES = ("--timer-property=AccuracySec=1s", "--property=Restart=on-failure", "--property=RestartSec=5")
+_WITHOUT_AGENT = "start the guest agent there, or set 'quiesce: false'"
 
 
 class FrozenTime:
@@ -29,35 +37,40 @@ class FrozenTime:
     seconds = 0.0
 
 
-def _timer(domain: Any) -> str:
-    return f"kvmops-thaw-{domain.UUIDString()}.timer"
+def _unit(domain: Any) -> str:
+    return f"kvmops-thaw-{domain.UUIDString()}"
 
 
 def is_frozen(host: Hypervisor, domain: Any) -> bool:
     """Return whether `freeze` has frozen a guest that was not thawed since."""
-    return host.run_unchecked(["systemctl", "is-active", "--quiet", _timer(domain)])[0] == 0
+    return host.run_unchecked(["systemctl", "is-active", "--quiet", f"{_unit(domain)}.timer"])[0] == 0
 
 
-def freeze(host: Hypervisor, domain: Any, limit: int) -> None:
-    """Freeze the file systems of a guest for `limit` seconds at most. Raise KvmError if its agent does not respond."""
+def check_local(host: Hypervisor, name: str) -> None:
+    """Raise ValidationError if the timer would not run on the host of a VM."""
     if not host.is_local:
-        raise ValidationError(f"VM '{domain.name()}' can only be frozen on its host; run the module there.")
-    unit = _timer(domain)[: -len(".timer")]
+        raise ValidationError(f"VM '{name}' can only be frozen on its host; run the module there.")
+
+
+def freeze(host: Hypervisor, domain: Any, limit: int, advice: str = _WITHOUT_AGENT) -> None:
+    """Freeze the file systems of a guest for `limit` seconds at most. Raise KvmError with `advice` if that fails."""
+    check_local(host, domain.name())
+    timer = [f"--unit={_unit(domain)}", f"--on-active={limit}", *_PROPERTIES]
     command = [sys.executable, "-c", _THAW, host.uri, domain.UUIDString()]
-    host.run(["systemd-run", "--quiet", "--collect", f"--unit={unit}", f"--on-active={limit}", *command])
+    host.run(["systemd-run", "--quiet", "--collect", *timer, *command])
     try:
         domain.fsFreeze()
     except libvirt.libvirtError as error:
-        _stop_timer(host, domain)
-        raise KvmError(
-            f"VM '{domain.name()}' was not frozen ({error}); start the guest agent there, or set 'quiesce: false'."
-        ) from error
+        # If libvirt has ended during the call, the guest may be frozen.
+        if host.connection.isAlive():
+            cancel_thaw(host, domain)
+        raise KvmError(f"VM '{domain.name()}' was not frozen ({clean(str(error))}); {advice}.") from error
 
 
 def thaw(host: Hypervisor, domain: Any) -> None:
     """Thaw the file systems of a guest. Raise KvmError if they were already thawed."""
     count = domain.fsThaw()
-    _stop_timer(host, domain)
+    cancel_thaw(host, domain)
     if not count:
         raise KvmError(
             f"VM '{domain.name()}' was thawed before its snapshot was complete, so the snapshot is not consistent; "
@@ -65,8 +78,9 @@ def thaw(host: Hypervisor, domain: Any) -> None:
         )
 
 
-def _stop_timer(host: Hypervisor, domain: Any) -> None:
-    host.run_unchecked(["systemctl", "stop", _timer(domain)])
+def cancel_thaw(host: Hypervisor, domain: Any) -> None:
+    """Stop the timer of a guest that is not frozen, and its attempts to thaw it."""
+    host.run_unchecked(["systemctl", "stop", f"{_unit(domain)}.timer", f"{_unit(domain)}.service"])
 
 
 @contextmanager
