@@ -26,6 +26,7 @@ extends_documentation_fragment:
   - kvmops.datacenter.kvm.info_attributes
   - kvmops.datacenter.kvm.actiongroup
   - kvmops.datacenter.kvm.query
+  - kvmops.datacenter.statistics
 seealso:
   - module: kvmops.datacenter.kvm_vm_info
   - module: kvmops.datacenter.kvm_pool_info
@@ -41,6 +42,12 @@ EXAMPLES = r"""
   kvmops.datacenter.kvm_host_info:
     query: "pools[?state == 'active' && available > `107374182400`].name"
   register: pools_with_space
+
+- name: Measure the load of the host for five seconds
+  kvmops.datacenter.kvm_host_info:
+    statistics: true
+    interval: 5
+    query: statistics
 
 - name: Get the CPU of each host
   kvmops.datacenter.kvm_host_info:
@@ -184,6 +191,38 @@ host:
       type: list
       elements: str
       returned: always
+    statistics:
+      description: Use of the host during O(interval). Devices are only known if the module runs on the host.
+      type: dict
+      returned: if O(statistics=true)
+      contains:
+        seconds:
+          description: Measured time between the samples.
+          type: float
+        cpu_percent:
+          description: Share of the time in which the CPUs were busy.
+          type: float
+        iowait_percent:
+          description: Share of the time in which the CPUs were idle and waited for I/O.
+          type: float
+        memory:
+          description: Total memory in bytes.
+          type: int
+        memory_used:
+          description: Used memory in bytes, without buffers and caches.
+          type: int
+        disks:
+          description: C(read_bytes), C(write_bytes), C(read_requests), and C(write_requests) per second, by device.
+          type: dict
+        disk:
+          description: Totals of the physical disks.
+          type: dict
+        nics:
+          description: C(rx_bytes), C(tx_bytes), C(rx_packets), and C(tx_packets) per second, by interface.
+          type: dict
+        network:
+          description: Totals of the physical interfaces.
+          type: dict
     certificate_days:
       description:
         - Whole days until the TLS certificate of the host or that of its authority expires. Negative if it has expired.
@@ -286,14 +325,22 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.query import apply_query, query_option
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.capabilities import baseline
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.state import read_host
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.statistics import read_statistics
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest.rates import (
+    check_interval,
+    statistics_options,
+)
 
 
 def main() -> None:
     baseline_option = {"cpu_baseline_of": {"type": "list", "elements": "dict"}}
-    options = {**baseline_option, **query_option(), **connection_options()}
+    options = {**baseline_option, **statistics_options(), **query_option(), **connection_options()}
     module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
+        check_interval(module.params["interval"])
         facts, warnings = read_host(host)
+        if module.params["statistics"]:
+            facts["statistics"] = read_statistics(host, module.params["interval"])
         if module.params["cpu_baseline_of"]:
             facts["cpu_baseline"] = baseline(host, module.params["cpu_baseline_of"])
         report({**apply_query("host", facts, module.params["query"]), "warnings": warnings})

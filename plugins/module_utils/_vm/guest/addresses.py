@@ -11,6 +11,7 @@ from typing import Any, Callable
 
 from ..._core.libs import libvirt
 from ..._xml.xml import parse_xml
+from .agent import agent_connected
 from .arp import filter_reachable
 from .host_networks import HostNetworks, host_networks
 
@@ -19,7 +20,6 @@ Addresses = Mapping[str, Sequence[str]]
 
 # virDomainInterfaceAddressesSource by the names in the options.
 SOURCES = {"lease": 0, "agent": 1, "arp": 2}
-_AGENT_CHANNEL = "org.qemu.guest_agent.0"
 
 
 def guest_addresses(domain: Any) -> Addresses:
@@ -28,11 +28,23 @@ def guest_addresses(domain: Any) -> Addresses:
     The agent is only queried if its channel is connected, because an unresponsive agent delays the call by seconds.
     """
     read = _address_reader(domain)
-    leased = read("lease")
-    if any(len(ips) > 1 for ips in leased.values()):
-        # The old lease remains when a guest gets a new address.
-        leased = filter_reachable(domain, leased) or leased
-    return leased or read("agent") or read("arp")
+    return _current(domain, read("lease")) or read("agent") or read("arp")
+
+
+def addresses_of_all(
+    domains: Mapping[str, Any], from_agents: Callable[[Sequence[str]], Mapping[str, Addresses]]
+) -> dict[str, Addresses]:
+    """Return `guest_addresses` of running guests by name. `from_agents` is called once, for those without a lease."""
+    readers = {name: _address_reader(domain) for name, domain in domains.items()}
+    leased = {name: _current(domains[name], read("lease")) for name, read in readers.items()}
+    reported = from_agents([name for name in domains if not leased[name]])
+    return {name: leased[name] or reported.get(name) or read("arp") for name, read in readers.items()}
+
+
+def _current(domain: Any, leased: Addresses) -> Addresses:
+    """Return the leased addresses that are in use. The old lease remains when a guest gets a new address."""
+    has_several = any(len(ips) > 1 for ips in leased.values())
+    return (filter_reachable(domain, leased) or leased) if has_several else leased
 
 
 def reachable_addresses(domain: Any) -> Addresses:
@@ -56,15 +68,9 @@ def _address_reader(domain: Any) -> Callable[[str], dict[str, list[str]]]:
     return lambda source: addresses_from(domain, live, source, networks)
 
 
-def _agent_connected(live: Any) -> bool:
-    """Return True if the guest agent is connected to its channel."""
-    targets = live.iterfind("devices/channel/target")
-    return any(target.get("name") == _AGENT_CHANNEL and target.get("state") == "connected" for target in targets)
-
-
 def agent_responds(domain: Any) -> bool:
     """Return True if the guest agent responds (virDomainGetTime, which requires the agent)."""
-    if not _agent_connected(parse_xml(domain.XMLDesc(0))):
+    if not agent_connected(parse_xml(domain.XMLDesc(0))):
         return False
     try:
         return bool(domain.getTime())
@@ -101,7 +107,7 @@ def misplaced_addresses(domain: Any) -> str:
 
 
 def _reported(domain: Any, live: Any, source: str) -> dict[str, list[str]]:
-    if source == "agent" and not _agent_connected(live):
+    if source == "agent" and not agent_connected(live):
         return {}
     try:
         interfaces = domain.interfaceAddresses(SOURCES[source]) or {}
