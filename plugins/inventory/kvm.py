@@ -69,7 +69,8 @@ options:
   key_file:
     description:
       - Private SSH key to read hypervisors whose C(qemu+ssh) URI has no C(keyfile).
-      - It is not used for O(reach_through_hypervisor), so it can be a temporary file, such as a credential of AWX.
+      - It is not used for O(reach_through_hypervisor) and O(agent_connection), so it can be a temporary file, such as a
+        credential of AWX.
     type: path
     env:
       - name: KVM_INVENTORY_KEY_FILE
@@ -116,6 +117,16 @@ options:
     type: list
     elements: str
     default: []
+  agent_connection:
+    description:
+      - Guests to which Ansible connects through their guest agent, with the connection plugin
+        C(community.libvirt.libvirt_qemu). These guests need no network. The collection C(community.libvirt) must be
+        installed.
+      - V(without_address) selects the guests whose IP address is not known.
+      - Sets C(ansible_connection), C(ansible_libvirt_uri), and C(ansible_host), which is then the name of the VM.
+    type: str
+    choices: [never, without_address, always]
+    default: never
 requirements:
   - libvirt-python and lxml in the Python that runs Ansible
   - for C(qemu+ssh) URIs, SSH access without a password prompt
@@ -181,6 +192,10 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.arguments 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.local_addresses import local_addresses
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.text import printable
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.agent_connection import (
+    agent_uri,
+    with_agent_connection,
+)
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.become import read_with_become, with_sudo
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.guests import read_guests, require_libraries
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.hypervisors import (
@@ -315,13 +330,18 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         # "own" is missing in data that an earlier version has cached.
         host_addresses = local_addresses().union(*(entry.get("own", ()) for entry in data.values()))
         jumps = self._jumps(targets)
+        mode = self.get_option("agent_connection")
+        reachable = [target for target in targets if target.name in data and mode != "never"]
+        uris = {it.name: agent_uri(it, data[it.name].get("as_root", False), DEFAULT_LOCAL_TMP) for it in reachable}
         reserved = {*self.inventory.hosts, *self.inventory.groups, *(target.name for target in targets), *LOCALHOST}
         guests, warnings = unique_names(found, reserved | self._new_groups(found))
         warnings += [f"{host}: {warning}" for host, entry in data.items() for warning in entry["warnings"]]
         for warning in warnings:
             self.display.warning(printable(warning))
         for guest in guests:
-            self._add(guest, host_variables(guest, jumps.get(guest.host), host_addresses))
+            variables = host_variables(guest, jumps.get(guest.host), host_addresses)
+            uses_agent = mode == "always" or (mode == "without_address" and not variables["kvm_ips"])
+            self._add(guest, with_agent_connection(variables, uris[guest.host]) if uses_agent else variables)
 
     def _new_groups(self, guests: list[Guest]) -> set[str]:
         """Return the names of all groups to which the guests will be added.

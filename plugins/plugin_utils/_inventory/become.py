@@ -38,12 +38,12 @@ def with_sudo(target: Target, directory: str) -> Target:
 
 
 def read_with_become(read: Callable[[str], dict[str, Any]], sudo_uri: str, root_uri: str) -> dict[str, Any]:
-    """Read a hypervisor with sudo, or as root if that fails. Raise KvmError with the first cause if both fail."""
+    """Read a hypervisor with sudo, or else as root, which sets `as_root`. Raise KvmError if both fail."""
     try:
         return read(sudo_uri)
     except KvmError as error:
         try:
-            return read(root_uri)
+            return {**read(root_uri), "as_root": True}
         except KvmError:
             raise KvmError(
                 f"{error} With become, the inventory plugin needs sudo without a password. Otherwise, add the user to "
