@@ -58,10 +58,10 @@ class SetTime(GuestChange):
         agent = self.agent(host)
         try:
             agent.call("guest-set-time", dict, {"time": time.time_ns()})
-        except AgentError:
-            # In a guest without hwclock, the agent sets the system clock, and then fails.
-            if abs(clock_offset(agent)) >= abs(self.offset):
-                raise
+        except AgentError as error:
+            # Without hwclock, older agents refuse the call. Newer ones set the system clock, and then fail.
+            if clock_offset(agent):
+                raise KvmError(f"{error} In a Linux guest, the agent needs the program hwclock.") from error
 
 
 @dataclass(frozen=True)
