@@ -29,6 +29,8 @@ def guest(vm: Vm) -> Vm:
     """A running guest without a network."""
     disks = [{"name": "root", "discard": "unmap"}]
     vm.ensure(template=TEMPLATE, nics=[], disks=disks, state="running", wait_for="agent", timeout=TIMEOUT)
+    # The agent needs it there to set the clock.
+    run_in_guest(vm, "ln -s /bin/busybox /sbin/hwclock")
     return vm
 
 
@@ -124,7 +126,7 @@ def test_time_and_trim(guest: Vm) -> None:
             guest.lab.exec(guest.host, "du", "-k", guest.live.find("devices/disk/source").get("file")).split()[0]
         )
 
-    run_in_guest(guest, "ln -s /bin/busybox /sbin/hwclock; date -s '2001-02-03 04:05'")
+    run_in_guest(guest, "date -s '2001-02-03 04:05'")
     assert idempotent(guest, set_time=True) == ["set the clock"]
     earliest = time.time()
     assert earliest - 2 < int(run_in_guest(guest, "date +%s")) < time.time() + 2

@@ -21,7 +21,7 @@ from .spec import FROZEN, THAWED, Command, Password
 from .ssh_keys import SshKey
 from .state import clock_offset
 
-_MAX_FILE_SYSTEMS = 1000
+_MAX_FILE_SYSTEMS, _CLOCK_ATTEMPTS = 1000, 3
 
 
 def results(host: Hypervisor) -> dict[str, dict[str, Any]]:
@@ -56,12 +56,17 @@ class SetTime(GuestChange):
 
     def apply(self, host: Hypervisor) -> None:
         agent = self.agent(host)
-        try:
-            agent.call("guest-set-time", dict, {"time": time.time_ns()})
-        except AgentError as error:
-            # Without hwclock, older agents refuse the call. Newer ones set the system clock, and then fail.
-            if clock_offset(agent):
-                raise KvmError(f"{error} In a Linux guest, the agent needs the program hwclock.") from error
+        problem = f"VM '{self.vm}': the clock is still wrong; run the task again when the guest is less busy."
+        # The clock is late by the time that the guest takes to process the call.
+        for _attempt in range(_CLOCK_ATTEMPTS):
+            try:
+                agent.call("guest-set-time", dict, {"time": time.time_ns()})
+            except AgentError as error:
+                # Without hwclock, older agents refuse the call. Newer ones set the system clock, and then fail.
+                problem = f"{error} In a Linux guest, the agent needs the program hwclock."
+            if not clock_offset(agent):
+                return
+        raise KvmError(problem)
 
 
 @dataclass(frozen=True)
