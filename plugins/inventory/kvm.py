@@ -123,7 +123,8 @@ options:
         C(community.libvirt.libvirt_qemu). These guests need no network. The collection C(community.libvirt) must be
         installed.
       - V(without_address) selects the guests whose IP address is not known.
-      - Sets C(ansible_connection), C(ansible_libvirt_uri), and C(ansible_host), which is then the name of the VM.
+      - Sets C(ansible_connection), C(ansible_libvirt_uri), C(ansible_user) to V(root), and C(ansible_host) to the name
+        of the VM.
     type: str
     choices: [never, without_address, always]
     default: never

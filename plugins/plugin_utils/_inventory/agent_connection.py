@@ -33,6 +33,8 @@ def with_agent_connection(variables: Mapping[str, Any], uri: str) -> dict[str, A
         **{name: value for name, value in variables.items() if name not in _OF_SSH},
         "ansible_connection": "community.libvirt.libvirt_qemu",
         "ansible_libvirt_uri": uri,
+        # The agent runs as root, but without HOME. Without a user, Ansible would not find its temporary files below ~.
+        "ansible_user": "root",
         # The inventory name can differ from the name of the VM.
         "ansible_host": variables["kvm_name"],
     }

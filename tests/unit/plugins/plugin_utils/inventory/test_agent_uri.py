@@ -35,6 +35,7 @@ def test_variables_of_ssh_are_replaced():
     assert with_agent_connection(variables, "qemu:///system") == {
         "kvm_name": "web01",
         "ansible_host": "web01",
+        "ansible_user": "root",
         "ansible_connection": "community.libvirt.libvirt_qemu",
         "ansible_libvirt_uri": "qemu:///system",
     }
