@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.wait import wait_for
 
 from tests.benchmarks.support import community_libvirt
 from tests.integration.support.fixtures import TEMPLATE, assert_success
@@ -39,7 +38,7 @@ def collections(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_example_of_the_manual(vm: Vm, tmp_path: Path) -> None:
     """The hypervisor is reached with sudo, and the name of the VM is also that of another host of the inventory."""
-    vm.ensure(template=TEMPLATE, **RUNNING)
+    vm.ensure(template=TEMPLATE, cloud_init={"hostname": "inside"}, **RUNNING)
     vm.lab.exec(vm.host, "sh", "-ec", ADD_USER, "ops")
     config = yaml.safe_load(examples("guest-agent.md")[-1])
     login = {"ansible_user": "ops", "ansible_become": True}
@@ -54,7 +53,7 @@ def test_example_of_the_manual(vm: Vm, tmp_path: Path) -> None:
     process = subprocess.run(
         command, cwd=tmp_path, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
     )
-    assert (process.returncode, process.stdout.splitlines()[1:2]) == (0, [vm.name]), process.stdout + process.stderr
+    assert (process.returncode, process.stdout.splitlines()[1:2]) == (0, ["inside"]), process.stdout + process.stderr
 
 
 def test_guests_with_an_address_keep_ssh(vm: Vm, run_ansible: Run) -> None:
@@ -66,7 +65,7 @@ def test_guests_with_an_address_keep_ssh(vm: Vm, run_ansible: Run) -> None:
 
 
 def test_debian_guest(vm: Vm, name_prefix: str, run_ansible: Run) -> None:
-    """Modules, dpkg, chpasswd, and a logged-in user in a real distribution. This takes several minutes."""
+    """Modules, chpasswd, and dpkg in a real distribution. This takes several minutes."""
     subprocess.run([ROOT / "tests/lab/lab", "build", "debian"], check=True)
     template = f"{name_prefix}image"
     assert_success(vm.modules(vm.host, "kvm_template", name=template, src=DEBIAN))
@@ -78,15 +77,12 @@ def test_debian_guest(vm: Vm, name_prefix: str, run_ansible: Run) -> None:
 
     password = {"user": "root", "password": "correct horse: 7"}
     assert_success(vm.modules(vm.host, "kvm_guest", name=vm.name, set_password=password, set_time=True))
-    login = ["script", "-qec", "login root", "/dev/null"]
-    typed = f"(sleep 15; echo '{password['password']}'; sleep 600) | {subprocess.list2cmdline(login)}"
-    run_in_guest(vm, f"({typed}) > /root/login 2>&1 &")
-    wait_for(lambda: "root@" in run_in_guest(vm, "cat /root/login"), 600, "root cannot log in", interval=2)
+    stored = run_in_guest(vm, "grep ^root: /etc/shadow | cut -d: -f2").strip()
+    assert run_in_guest(vm, f"perl -e 'print crypt(shift, shift)' '{password['password']}' '{stored}'") == stored
 
     info = assert_success(vm.modules(vm.host, "kvm_vm_info", names=[vm.name], guest=True, timeout=120))
     guest = info["status"][vm.name]["guest"]
     assert (guest["errors"], guest["os"]["id"]) == ([], run_in_guest(vm, ". /etc/os-release; echo $ID").strip())
-    assert [user["name"] for user in guest["users"]] == ["root"]
     installed = [line.split()[1:3] for line in run_in_guest(vm, "dpkg -l | grep ^ii").splitlines()]
     expected = sorted((name.partition(":")[0], version) for name, version in installed)
     assert [(entry["name"], entry["version"]) for entry in guest["applications"]] == expected

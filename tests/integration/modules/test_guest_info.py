@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import base64
 import json
+import struct
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -33,9 +35,15 @@ def test_facts_and_statistics(vm: Vm) -> None:
     vm.ensure(**RUNNING, cloud_init={"network_config": network})
     assert info(vm, timeout=TIMEOUT)["status"][vm.name]["ip"] == ADDRESS
     assert "custom-ga-command" not in vm.lab.exec(vm.host, "virsh", "dominfo", vm.name)
+    # The record of a login, see utmp(5).
+    login = base64.b64encode(
+        struct.pack("<hxxi32s4s32s256s8xi40x", 7, 1, b"tty1", b"1", b"ann", b"", 1700000000)
+    ).decode()
+    run_in_guest(vm, f"mkdir -p /var/run; echo {login} | base64 -d > /var/run/utmp")
     status = info(vm, guest=True, timeout=TIMEOUT)["status"][vm.name]
     guest = status["guest"]
-    assert (guest["agent"], guest["users"], guest["applications"]) == ("responding", [], None)
+    assert (guest["agent"], guest["applications"]) == ("responding", None)
+    assert guest["users"] == [{"name": "ann", "domain": None, "login_time": "2023-11-14T22:13:20Z"}]
     assert list(status["addresses"].values()) == [[ADDRESS]]
     assert guest["os"]["kernel"] == run_in_guest(vm, "uname -r").strip()
     assert ["neither dpkg nor rpm" in error for error in guest["errors"]] == [True]
