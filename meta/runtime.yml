@@ -6,6 +6,7 @@ action_groups:
     - _read
     - _recover
     - kvm_fleet
+    - kvm_guest
     - kvm_ha
     - kvm_ha_drill
     - kvm_ha_host
