@@ -40,3 +40,11 @@ def test_site(lab: Lab, tmp_path: Path) -> None:
     assert user != "root"
     assert f"ansible-core=={version}\n" in (ROOT / OLDEST_REQUIREMENTS).read_text()
     assert not Path(collections, "ansible_collections/kvmops/datacenter").resolve().is_relative_to(ROOT)
+
+
+def test_undefined_variable_in_a_list_is_reported():
+    run = run_playbook(
+        "kvmops.datacenter.provision", {"kvm_vms": [{"name": "a", "memory": "{{ typo }}"}]}, "--limit=h1"
+    )
+    assert run.code != 0
+    assert "kvm_vms cannot be evaluated" in run.output

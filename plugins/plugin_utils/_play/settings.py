@@ -95,13 +95,22 @@ class Settings(Mapping[str, Any]):
         return entry[1]
 
     def _templated(self, name: str) -> Any:
-        raw = self._variables.get(name)
+        raw, source = self._variables.get(name), self._label(name)
+        # With ansible-core 2.18, the filter default would drop a whole list because of one undefined variable in it.
+        is_mapped = isinstance(raw, str) and raw.startswith(f"{{{{ {source} | default(")
         try:
-            value = self._templar.copy_with_new_env(available_variables=self._variables).template(raw)
+            templar = self._templar.copy_with_new_env(available_variables=self._variables)
+            value = templar.template(raw)
+            if (
+                is_mapped
+                and source != name
+                and value in (self._options[name].get("default"), self._variables.get("omit"))
+            ):
+                templar.template(self._variables[source])
         except _OMITTED:
             return None
         except errors.AnsibleError as error:
-            raise ValidationError(f"{self._label(name)} cannot be evaluated: {error.message}") from None
+            raise ValidationError(f"{self._label(name)} cannot be evaluated: {error.message.rstrip('.')}.") from None
         return None if isinstance(value, str) and value == self._variables.get("omit") else value
 
     def _checked(self, name: str, value: Any) -> Any:
