@@ -22,6 +22,10 @@ options:
   records_of:
     description: Also return the VMs that have a record of the host with this inventory name.
     type: str
+  adoption:
+    description: Also return C(transient) and C(is_onboarded).
+    type: bool
+    default: false
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.info_attributes
@@ -47,10 +51,15 @@ from ..module_utils._host.facts.picture import PARTS, host_state
 
 def main() -> None:
     parts = {"type": "list", "elements": "str", "choices": list(PARTS), "default": []}
-    options = {"parts": parts, "records_of": {"type": "str"}, **connection_options()}
+    adoption = {"type": "bool", "default": False}
+    options = {"parts": parts, "records_of": {"type": "str"}, "adoption": adoption, **connection_options()}
     module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
         state = host_state(host, module.params["parts"], module.params["records_of"] or "")
+        if module.params["adoption"]:
+            from ..module_utils._host.setup.adoption import adoption_facts
+
+            state.update(adoption_facts(host))
         report({"state": state, "warnings": list(dict.fromkeys(host.warnings))})
 
 

@@ -1,0 +1,155 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Playbook adopt: an inventory for the VMs, networks, and pools that the hosts already have."""
+
+from __future__ import annotations
+
+import os
+from collections import Counter
+from collections.abc import Collection, Mapping
+from pathlib import Path
+from typing import Any
+
+from ...module_utils._core.errors import ValidationError
+from .._adopt import entries
+from .._adopt.entries import Entry
+from .._adopt.files import VMS, File, group_text, host_text, vms_variable
+from .._adopt.proof import proven
+from .._vm_pools import POOL
+from .picture import Cluster, Facts, Host
+from .plan import Plan, Reader, Step, by_hosts
+
+
+def read(host: Reader) -> dict[str, Any]:
+    """Return the entries of a host with which site changes nothing, and notes about the other objects."""
+    state = host.require("_host_state", adoption=True)["state"]
+    networks, network_notes = _networks(host)
+    pools, pool_notes = _pools(host)
+    has_list, listed = _own_list(host)
+    vms, vm_notes = _vms(host, state, listed)
+    found = {"networks": networks, "pools": pools, "vms": vms, "notes": [*network_notes, *pool_notes, *vm_notes]}
+    return {"state": state, "has_list": has_list, **found}
+
+
+def _networks(host: Reader) -> tuple[list[Entry], list[str]]:
+    logical = {str(network["name"]) for network in host.settings["cluster_networks"]}
+    found = [network for network in host.require("kvm_network_info")["networks"] if network["name"] not in logical]
+    choices = [
+        (entries.identity(network) | entries.network_entry(network), entries.identity(network)) for network in found
+    ]
+    return proven("Network", lambda some: host.preview("kvm_network", networks=some), choices)
+
+
+def _pools(host: Reader) -> tuple[list[Entry], list[str]]:
+    found = host.require("kvm_pool_info")["pools"]
+    choices = [(entries.identity(pool) | entries.pool_entry(pool), entries.identity(pool)) for pool in found]
+    pools, notes = proven("Pool", lambda some: host.preview("kvm_pool", pools=some), choices)
+    listed = {str(pool.get("name")): pool for pool in host.settings["pools"]}
+    return [pool | entries.pool_roles(listed.get(pool["name"], {})) for pool in pools], notes
+
+
+def _own_list(host: Reader) -> tuple[bool, set[str]]:
+    """Return whether the inventory has a list of VMs that is not from this playbook, and the names in it."""
+    variables = host.variables_of(host.name)
+    lists = [variables[name] for name in variables if name.startswith(VMS)]
+    names = {str(vm["name"]) for vm in host.settings["vms"]} - {
+        str(vm.get("name")) for vms in lists for vm in vms or ()
+    }
+    return "kvm_vms" in variables and bool(names or not lists), names
+
+
+def _vms(host: Reader, state: Facts, listed: Collection[str]) -> tuple[list[Entry], list[str]]:
+    reasons = {vm["name"]: "it belongs to a desktop pool" for vm in state["vms"] if POOL in vm["metadata"]}
+    reasons |= dict.fromkeys(state["transient"], "it is transient; define it first")
+    names = [vm["name"] for vm in state["vms"] if vm["name"] not in reasons and vm["name"] not in listed]
+    info = host.require("kvm_vm_info", names=names, addresses=False)
+    defaults, fleet = host.settings["vm_defaults"], host.settings["fleet_name"] or host.settings["cluster"]
+    macs = Counter(nic.get("mac") for vm in info["vms"] for nic in vm.get("nics", ()))
+    choices = []
+    for vm in (vm for vm in info["vms"] if vm["state"] != "absent"):
+        short = entries.vm_identity(vm, fleet) | entries.against_defaults(vm, defaults)
+        full = short | entries.vm_entry(vm, "snapshots" in info["status"][vm["name"]])
+        # A list must not have an address twice. The playbook site reports the collision.
+        if any(macs[nic.get("mac")] > 1 for nic in vm["nics"]):
+            full.pop("nics")
+        choices.append((full, short))
+    vms, notes = proven("VM", lambda some: host.preview("kvm_fleet", vms=some, defaults=defaults, fleet=fleet), choices)
+    return vms, [*notes, *(f"VM '{name}' is left out, because {reason}." for name, reason in reasons.items())]
+
+
+def plan_adoption(cluster: Cluster) -> Plan:
+    """Return the files to write. Edited files, and those of hosts that have not answered, are kept."""
+    group, force = cluster.settings["cluster"], cluster.settings["adopt_force"]
+    directory = _directory(cluster.settings["adopt_dest"])
+    files = {name: File.read(directory, name) for name in cluster.members}
+    kept = {name: file for name, file in files.items() if name not in cluster.hosts or (file.is_edited and not force)}
+    lists = {name: file.vm_names(group, name) for name, file in kept.items()}
+    owners = {vm: name for name, vms in lists.items() for vm in vms or ()}
+    copies = Counter(vm["name"] for _host, vm in cluster.vms())
+    plan = Plan(parts={name: {"files": []} for name in cluster.hosts}, notes=_notes(cluster, files, copies))
+    errors: dict[str, str] = {}
+
+    def write(host: str, file: File, text: str) -> None:
+        if file.is_edited and not force:
+            if not file.began_as(text):
+                errors[host] = (
+                    f"{file.path} was edited, and is kept; set kvm_adopt_force to true to replace it, or write to "
+                    "another kvm_adopt_dest and compare."
+                )
+        elif file.text != text:
+            values = {"path": str(file.path), "text": text, "mode": f"{file.mode:04o}", "backup": file.is_edited}
+            plan.parts[host]["files"].append(values)
+            plan.changes.append((host, f"{'create' if file.text is None else 'update'} {file.path}"))
+
+    for name, host in cluster.hosts.items():
+        vms = [vm for vm in host.facts["vms"] if copies[vm["name"]] == 1 and owners.get(vm["name"], name) == name]
+        write(name, files[name], host_text(group, name, _variables(host), vms))
+    joined = [name for name in cluster.members if name not in kept or lists[name] is not None]
+    if cluster.first.facts["has_list"]:
+        total = " + ".join(map(vms_variable, joined))
+        plan.notes.append(
+            f"The inventory has its own kvm_vms. To manage the other VMs too, make sure that it includes {total}."
+        )
+    elif joined:
+        write(cluster.first.name, File.read(directory, group), group_text(group, joined))
+    writers = [name for name, part in plan.parts.items() if part["files"]]
+    plan.steps = [
+        Step("directory", [] if directory.is_dir() else writers[:1], path=str(directory)),
+        Step("write", writers),
+        Step("fail", errors, messages=errors, message=""),
+    ]
+    return plan
+
+
+def _directory(dest: str) -> Path:
+    if not dest.strip():
+        raise ValidationError("kvm_adopt_dest is empty; set it to a directory.")
+    return Path(os.path.abspath(os.path.expanduser(dest)))
+
+
+def _variables(host: Host) -> dict[str, Any]:
+    unmanaged = {} if host.state["is_onboarded"] else {"kvm_manage_hosts": False}
+    return {**unmanaged, "kvm_networks": host.facts["networks"], "kvm_pools": host.facts["pools"]}
+
+
+def _notes(cluster: Cluster, files: Mapping[str, File], copies: Mapping[str, int]) -> list[str]:
+    notes = [(host.name, note) for host in cluster.hosts.values() for note in host.facts["notes"]]
+    notes += [
+        (host, f"VM '{vm['name']}' is left out, because several hosts have this name; rename all but one.")
+        for host, vm in cluster.vms()
+        if copies[vm["name"]] > 1
+    ]
+    notes += [
+        (host.name, "not onboarded. To install and configure the host, remove kvm_manage_hosts from its file.")
+        for host in cluster.hosts.values()
+        if not host.state["is_onboarded"]
+    ]
+    notes += [
+        (
+            name,
+            f"not read, see above. {'It has no file yet' if files[name].text is None else 'Its earlier file is kept'}.",
+        )
+        for name in cluster.dead
+    ]
+    return by_hosts(notes)
