@@ -107,6 +107,38 @@ options:
         description: Range from C(migration_port_min) to C(migration_port_max) of C(qemu.conf).
         type: str
         default: 49152-49215
+  hooks:
+    description:
+      - Scripts that libvirt runs as root when a VM starts, stops, or migrates, in the order of the list.
+      - Scripts of earlier runs that are not listed are deleted. Hooks of other programs are kept.
+      - A script gets the name of the VM and the event as arguments, and the domain XML as input. Its output goes to
+        the journal. It must not call libvirt.
+    type: list
+    elements: dict
+    suboptions:
+      name:
+        description: Name of the script, with letters, digits, dots, hyphens, and underscores.
+        type: str
+        required: true
+      events:
+        description:
+          - When to run the script. libvirt has no event before a VM stops.
+          - V(before_start) and V(after_start) - before and after QEMU is started, also for an incoming migration.
+          - V(after_stop) - after QEMU has ended for any reason, also after a failed start and an outgoing migration.
+          - V(before_migration) - on the destination of a migration.
+          - V(after_migration) - on the source of a successful migration. Requires libvirt 10.5.
+          - If the script fails for V(before_start) or V(before_migration), libvirt refuses the operation.
+        type: list
+        elements: str
+        required: true
+      script:
+        description: Text of the script, which begins with C(#!).
+        type: str
+        required: true
+      timeout:
+        description: Seconds after which the script is killed, and counts as failed. The maximum is V(3600).
+        type: int
+        default: 30
   exporters:
     description: Run the Prometheus exporters for the node and, except in the RHEL family, for libvirt.
     type: bool

@@ -63,6 +63,13 @@ argument_specs:
           - Inventory variable C(kvm_guest_shutdown).
         type: dict
         default: {}
+      host_onboarding_hooks:
+        description:
+          - Scripts that run when VMs start, stop, or migrate, with C(name), C(events), C(script), and C(timeout). An empty list deletes all.
+          - See O(kvmops.datacenter.kvm_host#module:hooks).
+          - Inventory variable C(kvm_hooks).
+        type: list
+        elements: dict
       host_onboarding_kernel:
         description:
           - Hugepages, IOMMU, nested virtualization, KSM, swappiness, sysctl, and tuned profile or CPU governor.

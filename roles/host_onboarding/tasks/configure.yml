@@ -19,6 +19,7 @@
         tls_clients: >-
           {{ __host_onboarding_cluster if inventory_hostname in __host_onboarding_certificates or inventory_hostname in __kvm_step.certified else omit }}
         guest_shutdown: "{{ host_onboarding_guest_shutdown }}"
+        hooks: "{{ host_onboarding_hooks | default(omit) }}"
         firewall:
           state: "{{ 'present' if host_onboarding_firewall | bool else 'absent' }}"
           peers: "{{ __host_onboarding_trusted.host.peer_addresses }}"

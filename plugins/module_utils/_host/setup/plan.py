@@ -15,6 +15,7 @@ from ..._system.machine import apply_plan, locked_system, require_system
 from ..._system.names import hostname
 from .daemons import plan_daemons, probe_capabilities
 from .firewall import desired_rules, plan_firewall, restricted_ports
+from .hooks import plan_hooks
 from .kernel import plan_hugepage_mounts, plan_kernel, reboot_reasons
 from .selinux import plan_selinux
 from .services import plan_guest_shutdown, plan_monitoring
@@ -42,6 +43,7 @@ def _changes(host: Hypervisor, params: Mapping[str, Any], warnings: list[str]) -
         yield from plan_firewall(host, desired_rules(params["firewall"], ports), warnings)
     yield from plan_kernel(host, family, kernel)
     yield from plan_selinux(family, params["pools"], params["lock_directory"])
+    yield from plan_hooks(host, params["hooks"], warnings)
     yield from plan_daemons(host, params, list(plan_hugepage_mounts(host, kernel)))
     yield from plan_guest_shutdown(host, family, params["guest_shutdown"])
     yield from plan_monitoring(host, family, params)

@@ -44,6 +44,12 @@ def host_options() -> dict[str, Any]:
         "management_addresses": {"type": "list", "elements": "str", "default": []},
         "migration_ports": {"type": "str", "default": "49152-49215"},
     }
+    hook = {
+        "name": {"type": "str", "required": True},
+        "events": {"type": "list", "elements": "str", "required": True},
+        "script": {"type": "str", "required": True, "no_log": True},
+        "timeout": {"type": "int", "default": 30},
+    }
     return {
         "settings": {"type": "dict", "options": {name: {"type": "dict"} for name in ("libvirtd", "qemu", "virtlogd")}},
         "lock_directory": {"type": "path"},
@@ -51,6 +57,7 @@ def host_options() -> dict[str, Any]:
         "tls_clients": {"type": "list", "elements": "str"},
         "guest_shutdown": {"type": "dict", "options": guest_shutdown},
         "firewall": {"type": "dict", "options": firewall},
+        "hooks": {"type": "list", "elements": "dict", "options": hook},
         "exporters": {"type": "bool"},
         "cockpit": {"type": "bool"},
         **shared_options(),
