@@ -122,6 +122,9 @@ host:
     in_maintenance:
       description: True if the host was taken out of service.
       type: bool
+    has_ssh_server:
+      description: True if the host has SSH host keys.
+      type: bool
     skipped_checks:
       description: Value of O(skip).
       type: list

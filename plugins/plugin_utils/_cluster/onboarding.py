@@ -74,9 +74,11 @@ def read(host: Reader) -> dict[str, Any]:
     keys = {"names": [str(name) for name in own if name], "peers": peers, "certificates": settings["certificates"]}
     group = (settings["settings"].get("qemu") or {}).get("group")
     is_installed = not checked["host"]["missing_packages"]
+    # A single machine that runs Ansible itself needs no SSH server, and has nobody to trust.
+    needs_trust = bool(peers or retired or settings["certificates"] or checked["host"]["has_ssh_server"])
     prepared = (
         host.preview("kvm_host_trust", phase="prepare", name=host.name, qemu_group=group, **keys)
-        if is_installed
+        if is_installed and needs_trust
         else {}
     )
     identity = None if prepared.get("changed") else prepared.get("host")
@@ -85,7 +87,8 @@ def read(host: Reader) -> dict[str, Any]:
         for name in _remaining(settings)
         if boolean(host.variables_of(name).get("kvm_manage_hosts", True), strict=False)
     ]
-    return {"kvm_host_check": checked, "keys": keys, "identity": identity, "managed": managed}
+    trust = {"keys": keys, "identity": identity} if needs_trust else {"keys": {}, "identity": {"name": host.name}}
+    return {"kvm_host_check": checked, **trust, "managed": managed}
 
 
 def plan_onboarding(cluster: Cluster) -> Plan:

@@ -12,6 +12,7 @@
         generation: "{{ host_onboarding_ca_generation }}"
         uri: "{{ host_onboarding_uri | default(omit) }}"
       register: __host_onboarding_trusted
+      when: __host_onboarding_facts.identity | length > 0
 
     - name: Configure libvirt, the firewall, and the kernel
       kvmops.datacenter.kvm_host:
@@ -22,7 +23,7 @@
         hooks: "{{ host_onboarding_hooks | default(omit) }}"
         firewall:
           state: "{{ 'present' if host_onboarding_firewall | bool else 'absent' }}"
-          peers: "{{ __host_onboarding_trusted.host.peer_addresses }}"
+          peers: "{{ __host_onboarding_trusted.host.peer_addresses | default([]) }}"
           ha_addresses: "{{ host_onboarding_ha_addresses | default(omit) }}"
           management_addresses: "{{ host_onboarding_management_addresses }}"
           migration_ports: "{{ host_onboarding_migration_ports }}"

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import glob
 import time
 from collections.abc import Mapping
 from typing import Any
@@ -65,6 +66,7 @@ def _facts(context: Context) -> dict[str, Any]:
         "missing_packages": list(context.missing_packages),
         "interrupted": interrupted_operations() + ([maintenance["reason"]] if "reason" in maintenance else []),
         "in_maintenance": maintenance.get("state") == MAINTENANCE,
+        "has_ssh_server": bool(glob.glob("/etc/ssh/ssh_host_*_key.pub")),
         "skipped_checks": context.params["skip"],
         "mtu": _mtus(context.params["peers"]),
         "time": time.time(),
