@@ -56,7 +56,8 @@ def host_text(group: str, host: str, variables: dict[str, Any], vms: list[dict[s
 
 def group_text(group: str, hosts: list[str]) -> str:
     """Return the file that joins the lists of the hosts."""
-    total = "{{ " + " + ".join(map(vms_variable, hosts)) + " }}"
+    # Without `mandatory`, a missing file would make kvm_vms undefined, and no VM would be managed.
+    total = "{{ " + " + ".join(f"{vms_variable(host)} | mandatory" for host in hosts) + " }}"
     return _signed(yaml.safe_dump({str(group): {"vars": {"kvm_vms": total}}}, width=160))
 
 
