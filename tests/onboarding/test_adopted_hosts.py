@@ -56,8 +56,13 @@ def vms(project: Cluster, host: str) -> dict[str, Any]:
     return {vm["name"]: vm for vm in inventory["kvm_hosts"]["vars"][f"adopted_vms_{host}"]}
 
 
-def processes(lab: Lab) -> list[str]:
-    return [shell(lab, host, "pgrep qemu-system") for host in HOSTS]
+def state(lab: Lab) -> list[Any]:
+    """Return the objects and the QEMU processes. libvirt forgets the permissions of a new pool at any restart."""
+    dumps = [lab.dump(host) for host in HOSTS]
+    for pools in (dump["pools"] for dump in dumps):
+        for name, (xml, *rest) in pools.items():
+            pools[name] = re.sub(rb"(?s)\s*<permissions>.*</permissions>", b"", xml), rest
+    return [*dumps, *(shell(lab, host, "pgrep qemu-system") for host in HOSTS)]
 
 
 @pytest.fixture(scope="module")
@@ -95,7 +100,7 @@ def disk(letter: str) -> str:
 
 
 def test_site_changes_nothing(project: Cluster) -> None:
-    before = [project.lab.dump(host) for host in HOSTS], processes(project.lab)
+    before = state(project.lab)
     preview = project.run(PREVIEW)
     assert "+ - name: web01" in preview
     assert not (project.directory / "adopted").exists()
@@ -109,7 +114,7 @@ def test_site_changes_nothing(project: Cluster) -> None:
     assert "secret12" not in f"{files(project)}{preview}{output}"
     assert len(files(project)["h1.yml"].partition("- name: web01")[2].splitlines()) <= 12
     assert changes(project.run(SITE)) == changes(project.run(ADOPT)) == [0, 0]
-    assert ([project.lab.dump(host) for host in HOSTS], processes(project.lab)) == before
+    assert state(project.lab) == before
 
 
 def test_edits_are_applied_and_kept(project: Cluster) -> None:
@@ -144,11 +149,12 @@ def _pinged(project: Cluster) -> Iterator[None]:
 
 @pytest.mark.usefixtures("_pinged")
 def test_onboarding_does_not_disturb_the_vms(project: Cluster) -> None:
-    before = [project.lab.dump(host) for host in HOSTS], processes(project.lab)
+    before = state(project.lab)
     daemon = shell(project.lab, "h1", "pgrep libvirtd")
     project.run(ONBOARD)
     assert shell(project.lab, "h1", "pgrep libvirtd") != daemon
-    assert ([project.lab.dump(host) for host in HOSTS], processes(project.lab)) == before
+    assert state(project.lab) == before
+    assert changes(project.run(SITE)) == [0, 0]
     project.run(ADOPT)
     assert "kvm_manage_hosts" not in files(project)["h1.yml"]
     assert changes(project.run(SITE)) == [0, 0]

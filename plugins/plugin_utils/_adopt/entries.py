@@ -97,8 +97,9 @@ def network_entry(network: Facts) -> Entry:
 
 
 def pool_entry(pool: Facts) -> Entry:
-    """Return the settings of a pool."""
-    return _without(pool, "name", "uuid", "state", "capacity", "allocation", "available", type="dir")
+    """Return the settings of a pool, without permissions. libvirt may report them only until it restarts."""
+    status = ("uuid", "state", "capacity", "allocation", "available")
+    return _without(pool, "name", *status, "mode", "owner", "group", type="dir")
 
 
 def pool_roles(listed: Facts) -> Entry:
