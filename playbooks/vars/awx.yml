@@ -4,6 +4,10 @@
 # Job templates by playbook, with their questions by variable. Questions have the format of AWX, and are optional by default.
 # AWX passes a default as an extra variable, which overrides the inventory. Variables of the inventory must not have one.
 __awx_job_templates:
+  adopt:
+    description: Write an inventory for what the hosts have. Turn on "Show changes" to see the files, which AWX does not keep.
+    survey:
+      kvm_adopt_dest: { question_name: Directory on the control node, type: text }
   assign:
     description: Give VMs of desktop pools to users. Without answers, refill the pools.
     survey:

@@ -188,7 +188,7 @@ adopt:
     type: str
     default: adopted
   kvm_adopt_force:
-    description: 'Playbook `adopt`: replace files that exist with another content.'
+    description: 'Playbook `adopt`: also replace files that were edited. A backup stays next to them.'
     type: bool
     default: false
 
