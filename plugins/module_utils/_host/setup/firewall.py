@@ -14,6 +14,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from ipaddress import ip_network
 from typing import Any
 
+from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.local_addresses import local_addresses
@@ -29,28 +30,72 @@ Rules = Mapping[str, Sequence[str]]
 # One port for each possible link.
 _COROSYNC_PORTS = "5405-5412"
 _UFW_CONFIG = "/etc/ufw/ufw.conf"
-_UFW_COMMENT = "comment 'kvmops.datacenter'"
-# Rich rules have no comments, so these priorities identify those of the collection.
-_ACCEPT, _REJECT = 'rule priority="-16514" ', 'rule priority="-16513" '
-_UNIT, _NFT_FILE = "kvmops-firewall.service", "/etc/kvmops-firewall.nft"
-_UNIT_FILE = f"/etc/systemd/system/{_UNIT}"
-_DELETE_TABLE = "add table inet kvmops; delete table inet kvmops"
-# nftables.service deletes all tables when it starts or reloads.
-_UNIT_LINES = (
-    "[Unit]",
-    "Description=Restrict the ports of libvirt to the hosts of the cluster",
-    "After=nftables.service",
-    "Before=network.target",
-    "PartOf=nftables.service",
-    "ReloadPropagatedFrom=nftables.service",
-    "[Service]",
-    "Type=oneshot",
-    "RemainAfterExit=yes",
-    f"ExecStart=nft -f {_NFT_FILE}",
-    f"ExecReload=nft -f {_NFT_FILE}",
-    "[Install]",
-    "WantedBy=multi-user.target nftables.service",
-)
+
+
+@dataclass(frozen=True)
+class RuleSet:
+    """The marks by which a role finds its own rules. Each set is replaced as a whole, without changing the others."""
+
+    name: str
+    description: str
+    # Rich rules of firewalld have no comments, so this priority and the next one identify them.
+    priority: int
+
+    @property
+    def table(self) -> str:
+        return "_".join(filter(None, ["kvmops", self.name]))
+
+    @property
+    def operation(self) -> str:
+        return "-".join(filter(None, [self.name, "firewall"]))
+
+    @property
+    def unit(self) -> str:
+        return f"kvmops-{self.operation}.service"
+
+    @property
+    def nft_file(self) -> str:
+        return f"/etc/kvmops-{self.operation}.nft"
+
+    @property
+    def unit_file(self) -> str:
+        return f"/etc/systemd/system/{self.unit}"
+
+    @property
+    def delete_table(self) -> str:
+        return f"add table inet {self.table}; delete table inet {self.table}"
+
+    @property
+    def ufw_comment(self) -> str:
+        return f"comment '{f'kvmops.datacenter {self.name}'.strip()}'"
+
+    @property
+    def rich_rules(self) -> tuple[str, str]:
+        """Return the beginning of the rules that accept, and of those that reject."""
+        return f'rule priority="{self.priority}" ', f'rule priority="{self.priority + 1}" '
+
+
+HOST_RULES = RuleSet("", "Restrict the ports of libvirt to the hosts of the cluster", -16514)
+CONSOLE_RULES = RuleSet("console", "Restrict the port of the web console", -16512)
+
+
+def _unit_lines(own: RuleSet) -> list[str]:
+    """nftables.service deletes all tables when it starts or reloads."""
+    return [
+        "[Unit]",
+        f"Description={own.description}",
+        "After=nftables.service",
+        "Before=network.target",
+        "PartOf=nftables.service",
+        "ReloadPropagatedFrom=nftables.service",
+        "[Service]",
+        "Type=oneshot",
+        "RemainAfterExit=yes",
+        f"ExecStart=nft -f {own.nft_file}",
+        f"ExecReload=nft -f {own.nft_file}",
+        "[Install]",
+        "WantedBy=multi-user.target nftables.service",
+    ]
 
 
 def desired_rules(options: Mapping[str, Any], management_ports: Iterable[int]) -> Rules:
@@ -99,50 +144,51 @@ def _active_firewall(host: Hypervisor) -> str:
     return "ufw" if re.search(r"^ENABLED=yes$", read_text(_UFW_CONFIG), re.MULTILINE) else "nftables"
 
 
-def _firewalld_rules(host: Hypervisor, command: Sequence[str]) -> list[str]:
+def _firewalld_rules(host: Hypervisor, own: RuleSet, command: Sequence[str]) -> list[str]:
     listed = host.run([*command, "--list-rich-rules"]).splitlines()
-    return [rule for rule in listed if rule.startswith((_ACCEPT, _REJECT))]
+    return [rule for rule in listed if rule.startswith(own.rich_rules)]
 
 
-def _ufw_rules(host: Hypervisor) -> list[str]:
+def _ufw_rules(host: Hypervisor, own: RuleSet) -> list[str]:
     listed = host.run(["ufw", "show", "added"]).splitlines()
-    return [rule.removeprefix("ufw ") for rule in listed if rule.endswith(_UFW_COMMENT)]
+    return [rule.removeprefix("ufw ") for rule in listed if rule.endswith(own.ufw_comment)]
 
 
 def restricted_ports(host: Hypervisor) -> set[int]:
     """Return the ports for which an earlier run has created rules."""
-    firewall, rules = _active_firewall(host), [read_text(_NFT_FILE)]
-    rules += _firewalld_rules(host, ["firewall-cmd", "--permanent"]) if firewall == "firewalld" else []
-    rules += _ufw_rules(host) if firewall == "ufw" else []
+    firewall, rules = _active_firewall(host), [read_text(HOST_RULES.nft_file)]
+    rules += _firewalld_rules(host, HOST_RULES, ["firewall-cmd", "--permanent"]) if firewall == "firewalld" else []
+    rules += _ufw_rules(host, HOST_RULES) if firewall == "ufw" else []
     return {int(port) for rule in rules for port in re.findall(r'port[ ="]+(\d+)', rule)}
 
 
-def plan_firewall(host: Hypervisor, rules: Rules, warnings: list[str]) -> Iterator[Change]:
+def plan_firewall(host: Hypervisor, rules: Rules, warnings: list[str], own: RuleSet = HOST_RULES) -> Iterator[Change]:
     """Yield the changes of the active firewall. The nftables table is deleted if it is not needed."""
     firewall = _active_firewall(host)
     if firewall != "nftables":
-        yield from (_plan_firewalld if firewall == "firewalld" else _plan_ufw)(host, rules)
+        yield from (_plan_firewalld if firewall == "firewalld" else _plan_ufw)(host, own, rules)
     elif rules:
-        yield from _plan_nftables(host, rules, warnings)
+        yield from _plan_nftables(host, own, rules, warnings)
         return
-    files = deleted_files(_NFT_FILE, _UNIT_FILE)
+    files = deleted_files(own.nft_file, own.unit_file)
     if files:
-        disable = [["systemctl", "disable", "--now", _UNIT]] if read_text(_UNIT_FILE) else []
-        yield RunCommands("delete the nftables table kvmops", [*disable, ["nft", _DELETE_TABLE]])
+        disable = [["systemctl", "disable", "--now", own.unit]] if read_text(own.unit_file) else []
+        yield RunCommands(f"delete the nftables table {own.table}", [*disable, ["nft", own.delete_table]])
         yield from files
 
 
-def _plan_firewalld(host: Hypervisor, rules: Rules) -> Iterator[Change]:
+def _plan_firewalld(host: Hypervisor, own: RuleSet, rules: Rules) -> Iterator[Change]:
     """Compare the rules of the default zone, both in the configuration and in the running firewall."""
+    accept, reject = own.rich_rules
     desired = [
-        f'{_ACCEPT}family="ipv{6 if ":" in source else 4}" source address="{source}" '
+        f'{accept}family="ipv{6 if ":" in source else 4}" source address="{source}" '
         f'port port="{ports}" protocol="{_protocol(ports)}" accept'
         for ports, sources in rules.items()
         for source in sources
     ]
-    desired += [f'{_REJECT}port port="{ports}" protocol="{_protocol(ports)}" reject' for ports in rules]
+    desired += [f'{reject}port port="{ports}" protocol="{_protocol(ports)}" reject' for ports in rules]
     for scope, command in (("permanent", ["firewall-cmd", "--permanent"]), ("runtime", ["firewall-cmd"])):
-        current = _firewalld_rules(host, command)
+        current = _firewalld_rules(host, own, command)
         added = [f"--add-rich-rule={rule}" for rule in desired if rule not in current]
         removed = [f"--remove-rich-rule={rule}" for rule in current if rule not in desired]
         if added or removed:
@@ -150,25 +196,26 @@ def _plan_firewalld(host: Hypervisor, rules: Rules) -> Iterator[Change]:
             yield RunCommands(f"update the {scope} rules of firewalld", commands)
 
 
-def _plan_ufw(host: Hypervisor, rules: Rules) -> Iterator[Change]:
+def _plan_ufw(host: Hypervisor, own: RuleSet, rules: Rules) -> Iterator[Change]:
     """Compare the rules. By default, ufw denies all other connections."""
     desired = [
-        f"allow from {source} to any port {ports.replace('-', ':')} proto {_protocol(ports)} {_UFW_COMMENT}"
+        f"allow from {source} to any port {ports.replace('-', ':')} proto {_protocol(ports)} {own.ufw_comment}"
         for ports, sources in rules.items()
         for source in sources
     ]
     # ufw lists these networks without "from".
     desired = [re.sub(r"from (?:0\.0\.0\.0|::)/0 to any port (\S+) proto tcp", r"\1/tcp", rule) for rule in desired]
-    current = _ufw_rules(host)
+    current = _ufw_rules(host, own)
     commands = [["ufw", *shlex.split(rule)] for rule in desired if rule not in current]
     commands += [["ufw", "delete", *shlex.split(rule)] for rule in current if rule not in desired]
     if commands:
         yield RunCommands("update the rules of ufw", commands)
 
 
-def nftables_lines(rules: Rules) -> Iterator[str]:
+def nftables_lines(own: RuleSet, rules: Rules) -> Iterator[str]:
     """Yield a table that filters only new connections, because outgoing connections use the migration ports too."""
-    yield from (_DELETE_TABLE, "table inet kvmops {", "  chain input {", "    type filter hook input priority -10;")
+    yield from (own.delete_table, f"table inet {own.table} {{")
+    yield from ("  chain input {", "    type filter hook input priority -10;")
     yield from ("    iif lo accept", "    tcp flags & (syn | ack) != syn accept")
     for ports, sources in rules.items():
         match = f"    {_protocol(ports)} dport {ports}"
@@ -177,12 +224,15 @@ def nftables_lines(rules: Rules) -> Iterator[str]:
     yield from ("  }", "}")
 
 
-def _plan_nftables(host: Hypervisor, rules: Rules, warnings: list[str]) -> list[Change]:
+def _plan_nftables(host: Hypervisor, own: RuleSet, rules: Rules, warnings: list[str]) -> list[Change]:
     chains = host.run_unchecked(["nft", "list", "chains"])[1]
     if re.search(r"hook input .*policy drop", chains):
         warnings.append(f"Another nftables table drops incoming packets; it must accept {_described(rules)}.")
-    files = [*managed_file(_NFT_FILE, list(nftables_lines(rules))), *managed_file(_UNIT_FILE, _UNIT_LINES)]
-    commands = [["systemctl", action, _UNIT] for action in ("enable", "reload-or-restart")]
+    files = [
+        *managed_file(own.nft_file, list(nftables_lines(own, rules))),
+        *managed_file(own.unit_file, _unit_lines(own)),
+    ]
+    commands = [["systemctl", action, own.unit] for action in ("enable", "reload-or-restart")]
     load = RunCommands(f"restrict {_described(rules)} with nftables", commands)
-    is_loaded = "table inet kvmops " in chains and read_units(host, _UNIT)[0].is_enabled
-    return activated("firewall", files, load, always=not is_loaded)
+    is_loaded = f"table inet {own.table} " in chains and read_units(host, own.unit)[0].is_enabled
+    return activated(own.operation, files, load, always=not is_loaded)
