@@ -28,6 +28,12 @@ keyUsage = critical,digitalSignature,keyEncipherment
 extendedKeyUsage = serverAuth,clientAuth
 authorityKeyIdentifier = keyid,issuer
 """
+# The key of a web server must not give access to libvirt, which accepts clients by their usage and their subject.
+_SERVICE_EXTENSIONS = """basicConstraints = critical,CA:FALSE
+keyUsage = critical,digitalSignature
+extendedKeyUsage = critical,serverAuth
+authorityKeyIdentifier = keyid,issuer
+"""
 
 
 @dataclass(frozen=True)
@@ -91,7 +97,10 @@ class CreateAuthority(Change):
 
 @dataclass(frozen=True)
 class IssueCertificate(Change):
-    """Sign the request of a host. The authority keeps a copy, so that it can be revoked without the host."""
+    """Sign the request of a host, or of the `service` of a host that the identity names.
+
+    The authority keeps a copy, so that it can be revoked without the host.
+    """
 
     authority: Authority
     identity: Mapping[str, Any]
@@ -100,12 +109,16 @@ class IssueCertificate(Change):
     serial: str
 
     @property
+    def subject(self) -> str:
+        return " of ".join(filter(None, [self.identity.get("service"), self.identity["name"]]))
+
+    @property
     def summary(self) -> str:
-        return f"issue a certificate for {self.identity['name']} ({self.reason})"
+        return f"issue a certificate for {self.subject} ({self.reason})"
 
     @property
     def difference(self) -> tuple[str, Any, Any]:
-        return f"certificate of {self.identity['name']}", None, list(self.identity["names"])
+        return f"certificate of {self.subject}", None, list(self.identity["names"])
 
     @property
     def path(self) -> str:
@@ -113,9 +126,10 @@ class IssueCertificate(Change):
 
     def apply(self, host: Hypervisor) -> None:
         names = ",".join(f"{'IP' if is_address(name) else 'DNS'}:{name}" for name in self.identity["names"])
-        extensions = f"{_HOST_EXTENSIONS}subjectAltName = {names}\n"
+        usage = _SERVICE_EXTENSIONS if self.identity.get("service") else _HOST_EXTENSIONS
+        extensions = f"{usage}subjectAltName = {names}\n"
         files = {"request": self.identity["request"], "serial": self.serial, "extensions": extensions}
-        certificate = issue(host, self.authority.signing_options, self.identity["name"], self.days, **files)
+        certificate = issue(host, self.authority.signing_options, self.subject, self.days, **files)
         WriteFile(self.path, "", certificate).apply(host)
 
 

@@ -101,6 +101,12 @@ def plan_key(host: Hypervisor, group: int) -> Iterator[Change]:
         yield from changed_file(path, key, mode=0o640, group=group)
 
 
+def authority_facts() -> dict[str, Any]:
+    """Return the authority of the collection that the host trusts, and its generation. Empty if it trusts none."""
+    generation = int(_read("generation") or 0)
+    return {"authority": _read("authority"), "generation": generation} if generation else {}
+
+
 def certificate_facts(host: Hypervisor) -> dict[str, Any]:
     """Return the public files, and a certificate signing request if the key exists."""
     return {
