@@ -181,6 +181,31 @@ snapshots:
     type: int
     default: 30
 
+consoles:
+  kvm_web_console:
+    description: '`true` installs the [web console](console.md) on a host, and `false` removes it.'
+    type: bool
+  kvm_console_clients:
+    description: IP addresses or networks that can reach the web console. The default is `kvm_management_addresses`, or all addresses if that
+      list is empty.
+    type: list
+  kvm_console_link:
+    description: 'Playbook `console`: create links for the browser.'
+    type: bool
+    default: true
+  kvm_console_valid_for:
+    description: 'Playbook `console`: seconds in which a link must be opened, at most 3600.'
+    type: int
+    default: 120
+  kvm_console_screenshot:
+    description: 'Playbook `console`: also save the screen of each VM as a PNG file.'
+    type: bool
+    default: false
+  kvm_console_dest:
+    description: 'Playbook `console`: directory on the control node for screenshots and viewer files.'
+    type: str
+    default: ~/.cache/kvmops/consoles
+
 adopt:
   kvm_adopt_dest:
     description: Directory on the control node to which the playbook `adopt` writes the inventory.

@@ -48,6 +48,7 @@ class Family:
     exporters: tuple[str, ...] = (NODE_EXPORTER, LIBVIRT_EXPORTER)
     # False if the exporters are not in the repositories of the distribution.
     has_exporters: bool = True
+    console_packages: tuple[str, ...] = ("nftables", "novnc", "openssl", "python3-websockify", "spice-html5")
 
     def in_release(self, version: str) -> Family:
         """Return the family with the packages of a release, or with those of the newest if `version` is ""."""
@@ -135,6 +136,8 @@ FAMILIES = {
         service_settings="/etc/sysconfig",
         exporters=(NODE_EXPORTER,),
         has_exporters=False,
+        # From EPEL. The family has no SPICE.
+        console_packages=("nftables", "novnc", "openssl", "python3-websockify"),
     ),
 }
 SUPPORTED = ", ".join(f"{family.name} {family.oldest}" for family in FAMILIES.values()) + ", or a later release"
