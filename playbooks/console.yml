@@ -1,0 +1,13 @@
+---
+# Shows how to reach the consoles of VMs. docs/console.md describes the variables.
+- name: Open the consoles of VMs
+  hosts: kvm_hosts
+  gather_facts: false
+  tasks:
+    - name: Check the control node
+      kvmops.datacenter._begin:
+      run_once: true
+      tags: [always]
+
+    - name: Select the VMs
+      ansible.builtin.import_tasks: tasks/console/main.yml
