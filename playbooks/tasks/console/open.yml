@@ -9,6 +9,9 @@
     uri: "{{ kvm_uri | default(omit) }}"
   register: __kvm_consoles
 
+# The commands must stay as they are. YAML output would wrap the items of a list, and JSON output has no line breaks in a text.
 - name: Show the consoles
   ansible.builtin.debug:
-    msg: "{{ __kvm_consoles.lines }}"
+    msg: "{{ __kvm_consoles.lines | join('\n') if __kvm_format == 'yaml' else __kvm_consoles.lines }}"
+  vars:
+    __kvm_format: "{{ lookup('ansible.builtin.config', 'result_format', plugin_type='callback', plugin_name='default', errors='ignore') }}"

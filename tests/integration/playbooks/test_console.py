@@ -50,7 +50,7 @@ def test_playbook_shows_a_link_that_works_once(service, vm, lab, tmp_path):
     assert run.code == 0, run.output
     ((_host, result),) = run.results("kvm_console")
     (console,) = result["consoles"]
-    assert console["link"] in run.output
+    assert [way for way in ("link", "tunnel_command", "serial_command") if console[way] not in run.output] == []
     assert (tmp_path / f"{vm.name}.png").read_bytes().startswith(PNG)
     status, viewer = redeem(lab, "h2", console["link"])
     assert (status, connect(lab, "h2", viewer)) == (200, 101)
