@@ -57,7 +57,7 @@ def use(browser, vm, name, color, window):
     browser.click(box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)
 
     def has_run():
-        """The first line starts the shell. A guest that gets no CPU time loses keys, so this may be repeated."""
+        """The first line starts the shell. The first keys after a migration can be lost, so this is repeated."""
         browser.type(f"\ntouch /root/{name}\n")
         print(run_in_guest(vm, "sleep 1; tr -s ' ' < /dev/vcs1"))
         return name in run_in_guest(vm, "ls /root").split()
