@@ -5,6 +5,8 @@ action_groups:
   kvm:
     - _read
     - _recover
+    - _web_console
+    - kvm_console
     - kvm_fleet
     - kvm_guest
     - kvm_ha

@@ -20,6 +20,7 @@ from tools.testing.sanity import tracked
 ACTION_GROUP = "kvm"
 # The roles manage VMs, and volumes are created with VMs and templates. Disks are moved on demand.
 NOT_IN_SITE = {
+    "kvm_console",
     "kvm_fleet",
     "kvm_guest",
     "kvm_ha",

@@ -18,6 +18,11 @@ __awx_job_templates:
     description: Apply roles to the running guests.
     survey:
       kvm_only_guests: { question_name: Only these guests or groups (separated by commas), type: text }
+  console:
+    description: Create links to the consoles of VMs. Whoever can read the output of the job can use them.
+    survey:
+      kvm_select: { question_name: "VMs, such as web01, web*, or tag_web (separated by commas)", type: text, required: true }
+      kvm_console_valid_for: { question_name: Seconds in which a link must be opened, type: integer, min: 1, max: 3600 }
   evacuate:
     description: Take a host out of service, or return it.
     survey:

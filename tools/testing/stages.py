@@ -48,6 +48,7 @@ def linters(runner: Runner) -> dict[str, list[str]]:
         "ruff-format": ["ruff", "format", "--check", "."],
         "mypy-plugins": ["mypy", f"{linked}/plugins"],
         "mypy-tools": ["env", f"MYPYPATH={library}", "mypy", "tools", "roles/ha_watchdog/files/VirtualDomain"],
+        "mypy-console": ["mypy", "roles/web_console/files"],
         "mypy-lab": ["mypy", "--package", "kvmlab"],
         "yamllint": ["yamllint", "--strict", "."],
         "ansible-lint": ["ansible-lint", "--offline", "--strict"],

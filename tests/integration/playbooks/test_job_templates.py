@@ -175,6 +175,12 @@ def test_undelete(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
         assert lab.domain(FIRST, f"{NAME}-a").UUIDString() == uuid
 
 
+def test_console(jobs: Jobs, domain: Any, tmp_path: Path) -> None:
+    domain.create()
+    jobs.run("console", {"kvm_select": NAME, "kvm_console_valid_for": 60}, FIRST, kvm_console_dest=str(tmp_path))
+    assert (tmp_path / f"{NAME}.vv").exists()
+
+
 def test_recover(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
     pool = {"name": f"{NAME}-shared", "target": f"/srv/shared/{NAME}"}
     with cleaned(lab, NAME, pool["target"]):

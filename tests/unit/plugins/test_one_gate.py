@@ -50,6 +50,7 @@ ALLOWED: dict[str, set[str]] = {
         "plugin_utils/_atomic_download.py:_delete_partial os.unlink",
     },
     "a file on the control node that the user specified as the destination": {
+        "action/kvm_console.py:_write write_bytes",
         "plugin_utils/_atomic_download.py:commit os.replace",
     },
     "configuration of the host": {
