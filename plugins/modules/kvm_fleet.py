@@ -25,7 +25,8 @@ options:
     description:
       - Delete the members of O(fleet) on this host that are not in O(vms). Their disks are kept unless
         O(defaults.remove_disks=true).
-      - VMs of other fleets, VMs without a fleet, templates, pools, and networks are never deleted.
+      - VMs of other fleets, VMs without a fleet, VMs in O(vms[].renamed_from), templates, pools, and networks are never
+        deleted.
       - To purge a fleet that spans several hosts, use the role P(kvmops.datacenter.vm_fleet#role).
     type: bool
     default: false
@@ -202,6 +203,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.progress import progress_in, progress_option
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.clone.resource import with_clones
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.purge import check_moved, specs_to_purge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import (
     converge_vms,
@@ -222,7 +224,7 @@ def main() -> None:
     with module_result(module) as report, connect_for_deletions(module) as host:
         host.assumed = AssumedObjects.from_params(module.params, module.check_mode)
         set_cluster_macs(host, module.params["cluster_macs"])
-        specs = [*fleet_specs(module.params), *specs_to_purge(host, module.params)]
+        specs = with_clones(host, [*fleet_specs(module.params), *specs_to_purge(host, module.params)])
         check_moved(host, specs, module.params["must_exist"])
         parallel, turn = module.params["parallel"], module.params["turn"]
         dry_run = module.check_mode or turn == []

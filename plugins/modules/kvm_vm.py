@@ -27,6 +27,7 @@ description:
   - O(wait_for) - Wait for V(ip), V(agent), or V(ssh) after the start.
   - O(autostart) - Start the VM when the host boots.
   - O(apply) - Whether a change may restart the VM.
+  - O(clone_of), O(renamed_from) - Copy another VM, or rename one.
   - O(remove_disks) - Delete the disks with the VM.
 options:
   name:
@@ -81,6 +82,17 @@ EXAMPLES = r"""
       admin_password: "{{ vault_admin_password }}"
       timezone: Europe/Berlin
     state: running
+
+- name: Clone a VM while it runs
+  kvmops.datacenter.kvm_vm:
+    name: web01-test
+    clone_of: web01
+
+- name: Rename a VM, with a restart if it runs
+  kvmops.datacenter.kvm_vm:
+    name: web01-staging
+    renamed_from: web01-test
+    apply: restart
 
 - name: Delete a VM and its disks
   kvmops.datacenter.kvm_vm:
@@ -161,6 +173,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_host
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.progress import progress_in, progress_option
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.clone.resource import with_clones
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import converge_vms
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.argument_spec import vm_arguments
@@ -177,8 +190,9 @@ def main() -> None:
     module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report, connect_for_deletions(module) as host:
         host.assumed = AssumedObjects.from_params(module.params, module.check_mode)
+        specs = with_clones(host, [VmSpec.from_params(module.params)])
         with progress_in(module.params["progress_file"]) as progress:
-            outcomes = converge_vms(host, [VmSpec.from_params(module.params)], module.check_mode, report=progress)
+            outcomes = converge_vms(host, specs, module.check_mode, report=progress)
         report(with_observed(single_result(outcomes[0], "vm", module._diff)))
 
 

@@ -298,3 +298,54 @@ def test_a_held_vm_that_has_left_its_host_is_not_started_again(cluster: Cluster)
     cluster.run("h1", "kvm_ha", vm="db01", maintenance=False)
     check_state(cluster, "running", "h2")
     assert cluster.processes()["db01"] == process
+
+
+def test_rename_keeps_the_resource_and_its_constraints(cluster: Cluster) -> None:
+    old, new = on(cluster, "h1", "web01"), on(cluster, "h1", "web02")
+    uuid = old.ensure(**BLANK, state="running", ha={**HA, "priority": 7, "avoid": ["h3"]})["vm"]["uuid"]
+    on(cluster, "h2").ensure(**BLANK, state="running", ha={**HA, "keep_apart": ["web01"], "start_after": ["web01"]})
+    cluster.run("h1", "kvm_snapshot", vm="web01", name="one", memory=True)
+    foreign = "<rsc_location id='foreign' rsc='vm-web01' node='h1' score='1'/>"
+    cluster.shell("h1", f'cibadmin --create -o constraints --xml-text "{foreign}"')
+    other, restart = cluster.processes()["db01"], {"apply": "restart", "force": True, "timeout": 1}
+    assert new.ensure(renamed_from="web01")["restart_required"] == ["name is web01 and will be web02"]
+    assert "Pacemaker does not support" in on(cluster, "h1", "a b").expect_error(renamed_from="web01", **restart)
+    assert "did not shut down" in new.expect_error(renamed_from="web01", apply="restart", timeout=1)
+    check_state(cluster, "running", "h1", "web01")
+
+    def check(name: str, former: str) -> None:
+        check_state(cluster, "running", "h1", name)
+        vms = info(cluster)["vms"]
+        assert (vms[name]["priority"], vms[name]["avoid"], former in vms) == (7, ["h3"], False)
+        assert vms["db01"]["keep_apart"] == vms["db01"]["start_after"] == [name]
+        constraints = cluster.shell("h1", "cibadmin --query -o constraints")
+        assert (constraints.count(f'"vm-{name}"'), former in constraints) == (4, False)
+        assert cluster.processes()["db01"] == other
+
+    new.ensure_idempotent(renamed_from="web01", **restart)
+    check("web02", "web01")
+    for call, (vm, former) in {"virDomain.rename": (old, "web02"), "virDomain.create": (new, "web01")}.items():
+        cluster.modules.kill_after_call("h1", "kvm_vm", call, name=vm.name, renamed_from=former, **restart)
+        vm.ensure(renamed_from=former, **restart)
+        check(vm.name, former)
+
+    # Another host starts it from its record.
+    cluster.run("h1", "kvm_ha", vm="web02", state="stopped")
+    cluster.run("h1", "kvm_ha", vm="web02", state="running", avoid=["h1", "h2"])
+    check_state(cluster, "running", "h3", "web02")
+    moved = on(cluster, "h3", "web02").domain
+    assert (moved.UUIDString(), moved.snapshotListNames()) == (uuid, ["one"])
+
+
+def test_clone_is_not_in_the_cluster_until_it_joins(cluster: Cluster) -> None:
+    on(cluster, "h1").ensure(**BLANK, state="running", ha=HA)
+    process = cluster.processes()["db01"]
+    for name, mode in (("web01", "full"), ("web02", "linked")):
+        on(cluster, "h1", name).ensure_idempotent(clone_of="db01", clone=mode)
+        check_state(cluster, "running", "h1")
+    assert (info(cluster)["vms"].keys() & NAMES, cluster.processes()["db01"]) == ({"db01"}, process)
+    uuid = on(cluster, "h1").domain.UUIDString()
+    assert "clone-web02" in cluster.shell("h1", f"cat /srv/shared/ha/{uuid}.json")
+    cluster.delete("web02")
+    on(cluster, "h1", "web02").ensure_idempotent(renamed_from="web01", state="running", ha=HA)
+    check_state(cluster, "running", "h1", "web02")

@@ -71,7 +71,7 @@ def vm(lab: Lab, run_module: Modules, golden: str, request: pytest.FixtureReques
     name = PREFIX + re.sub(r"\W+", "-", request.node.name.removeprefix("test_")).strip("-")
     yield MarkedVm(lab, run_module, HOST, name, POOL, str(Path(golden).parent))
     for domain in lab.libvirt(HOST).listAllDomains():
-        if domain.name() == name:
+        if domain.name().startswith(name):
             remove_domain(domain)
 
 
@@ -230,6 +230,40 @@ def test_disk_move(vm: MarkedVm, golden: str) -> None:
     assert {Path(vm.path(target)).parent.name for target in ("vda", "vdb")} == {OTHER}
     assert (chain(vm)[1:], writable(HOST, vm.name, golden)) == ([golden], [])
     check_disks(vm, 1, 2, "vda", "vdb")
+
+
+@pytest.mark.parametrize("mode", ["full", "linked"])
+@pytest.mark.parametrize("state", ["running", "stopped"])
+def test_clone_of_a_vm(vm: MarkedVm, golden: str, mode: str, state: str) -> None:
+    """libvirt generates the profile again when the first disk is copied, while QEMU still writes the larger one."""
+    vm.ensure(**{**CLONE, "state": "stopped"}, disks=[ROOT, {"name": "data", "size": "128MiB"}])
+    vm.sh("qemu-io", "-c", "write -P 1 0 128M", vm.path("vdb"))
+    vm.write(1)
+    vm.ensure(state=state)
+    clone, root = vm.other("-copy"), vm.path()
+    clone.ensure(clone_of=vm.name, clone=mode, state="running")
+    vm.ensure(state="running")
+    assert chain(clone)[1:] == ([root, golden] if mode == "linked" else [])
+    assert writable(HOST, clone.name, clone.path(), vm.path(), root, golden) == [clone.path()]
+    assert writable(HOST, vm.name, clone.path(), clone.path("vdb")) == []
+    check_disks(clone, 1, 2, "vda", "vdb")
+    check_disks(vm, 1, 3, "vda", "vdb")
+    clone.delete()
+
+
+def test_renamed_vm_and_its_clone_have_their_variables(vm: MarkedVm) -> None:
+    vm.ensure(**{**CLONE, **UEFI})
+    vm.write(1)
+    snapshot(vm, "s1")
+    new, clone = vm.other("-new"), vm.other("-copy")
+    new.ensure(renamed_from=vm.name, apply="restart", force=True)
+    snapshot(new, "s1", "reverted")
+    clone.ensure(clone_of=new.name, state="paused")
+    variables = [each.live.findtext("os/nvram") for each in (new, clone)]
+    for each, own in zip((new, clone), variables, strict=True):
+        assert (writable(HOST, each.name, *variables), each.read()) == ([own], 1)
+    for each in (new, clone):
+        each.delete()
 
 
 @pytest.fixture(scope="module")

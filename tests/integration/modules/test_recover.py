@@ -225,3 +225,21 @@ def test_recorded_vm_does_not_start_without_the_records(vm):
     vm.lab.exec("h3", "mv", f"{PATH}/{RECORDS}", f"{PATH}/away")
     assert "may have been recovered on another host" in start_error(vm)
     assert "may be outdated" in str(local.ensure(state="running")["warnings"])
+
+
+def test_record_follows_a_rename_and_a_clone(vm, lab):
+    uuid = vm.ensure(**GUEST, cloud_init={})["vm"]["uuid"]
+    new, clone = (replace(vm, name=f"{PREFIX}{name}") for name in ("new", "clone"))
+    clone.ensure(clone_of=vm.name, clone="linked")
+    assert [len(record["snapshots"]) for _name, record in sorted(records(lab, PATH, "h3").items())] == [1, 0]
+    replace(vm, host="h2", name=f"{PREFIX}taken").ensure(**{**GUEST, "state": "stopped"})
+    assert "exists on h2" in replace(vm, name=f"{PREFIX}taken").expect_error(renamed_from=vm.name)
+    new.ensure(renamed_from=vm.name, apply="restart", force=True, timeout=1)
+    assert records(lab, PATH, "h3").keys() == {new.name, clone.name, f"{PREFIX}taken"}
+
+    # The renamed VM has the names of its volumes.
+    disks = replace(vm, host="h2").ensure(**GUEST, cloud_init={})["status"]["disks"]
+    assert disks == {"root": f"{PATH}/{vm.name}-root-2.qcow2"}
+    assert_success(recover(new, fail_host(new)))
+    recovered = replace(new, host="h1")
+    assert (recovered.domain.UUIDString(), recovered.domain.isActive(), recovered.domain.snapshotNum()) == (uuid, 1, 1)

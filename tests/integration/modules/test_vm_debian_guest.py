@@ -64,3 +64,23 @@ def test_first_boot(lab: Lab, run_module: Modules, prepared_host: str, name_pref
     assert plan(vm.ensure(**options)) == []
     vm.ensure(state="absent", remove_disks=True, force=True)
     assert_success(run_module(prepared_host, "kvm_template", name=template, state="absent"))
+
+
+def test_clone(lab: Lab, run_module: Modules, prepared_host: str, name_prefix: str) -> None:
+    """systemd-networkd asks for an address with its machine ID, which cloud-init leaves as it is."""
+    subprocess.run([ROOT / "tests/lab/lab", "build", "debian"], check=True)
+    template = f"{name_prefix}image"
+    assert_success(run_module(prepared_host, "kvm_template", name=template, src=IMAGE))
+    source, clone = (Vm(lab, run_module, prepared_host, f"{name_prefix}{name}") for name in ("source", "clone"))
+    identities = []
+    for vm, options in ((source, {"template": template, "memory": "768M"}), (clone, {"clone_of": source.name})):
+        assert not vm.ensure(**options, state="running", wait_for="agent", timeout=TIMEOUT).get("warnings")
+        deadline = time.monotonic() + TIMEOUT
+        while not (result := run_in_guest(vm, "cat /run/cloud-init/result.json || true")):
+            assert time.monotonic() < deadline
+            time.sleep(5)
+        assert '"errors": []' in result
+        script = "hostname; cat /etc/machine-id /etc/ssh/ssh_host_ed25519_key.pub; hostname -I"
+        identities.append(run_in_guest(vm, script).splitlines())
+    assert [len({*values} - {""}) for values in zip(*identities, strict=True)] == [2] * 4
+    assert identities[1][1] == clone.domain.UUIDString().replace("-", "")

@@ -18,7 +18,8 @@ from ..._core.libs import etree
 from .cib import child, set_values, values_of
 
 NODE_LISTS = ("prefer", "avoid")
-LISTS = (*NODE_LISTS, "start_after", "keep_with", "keep_apart")
+_VM_LISTS = ("start_after", "keep_with", "keep_apart")
+LISTS = (*NODE_LISTS, *_VM_LISTS)
 _PRIMITIVES = "resources/primitive[@provider='kvmops'][@type='VirtualDomain']"
 _HOLD, _CONSTRAINT = "kvmops-hold.", "kvmops-vm."
 # Scores. A preference never moves a running VM, but an affinity does if the VM can be migrated.
@@ -114,6 +115,27 @@ _WITH_REFERENCES = (
     "resources/primitive[@id=$id] | constraints/*[@rsc=$id or @with-rsc=$id or @first=$id or @then=$id]"
     " | constraints//resource_ref[@id=$id]"
 )
+
+
+def rename_vm(configuration: Any, old: str, new: str) -> None:
+    """Rename a VM in its resource, in the lists of all VMs, and in all constraints, also those of other programs."""
+    if old not in read_vms(configuration):
+        return
+    for node in configuration.xpath(_WITH_REFERENCES, id=resource_id(old)):
+        for attribute in ("id", "rsc", "with-rsc", "first", "then"):
+            if node.get(attribute) == resource_id(old):
+                node.set(attribute, resource_id(new))
+        for pair in node.iterfind("instance_attributes/nvpair[@name='vm']"):
+            pair.set("value", new)
+
+    def renamed(names: tuple[str, ...]) -> tuple[str, ...]:
+        return tuple(dict.fromkeys(new if name == old else name for name in names))
+
+    lists = {
+        vm.name: {option: renamed(getattr(vm, option)) for option in _VM_LISTS if old in getattr(vm, option)}
+        for vm in read_vms(configuration).values()
+    }
+    write_vms(configuration, {name: values for name, values in lists.items() if values})
 
 
 def _new_primitive(configuration: Any, vm: ClusterVm) -> Any:

@@ -20,12 +20,13 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Outcome, Plan, Resource, Spec, errors_of
+from ..._libvirt.record_store import domain_with
 from ..._storage.usage.state import refresh_active_pools
 from ..._xml.domain.metadata import read_metadata
 from ..._xml.xml import parse_xml
-from .checks import device_problems, live_problems, move_problems, refuse, storage_problems
+from .checks import device_problems, live_problems, move_problems, option_problems, refuse, storage_problems
 from .cib import edit_cib
-from .definition import ClusterVm, write_vms
+from .definition import ClusterVm, rename_vm, write_vms
 from .member import Member, run_agent
 from .operation import Operation
 from .plan import Cluster, UpdateResource, commit, memory_of
@@ -65,6 +66,9 @@ class Coordinator(Generic[Spec]):
         self._facts: dict[str, dict[str, Any]] = {}
         self._skipped: set[str] = set()
         self._prepared: set[str] = set()
+        # Names of the resources by UUID, and by the name of the VM if an interrupted run has only renamed that.
+        self._names = {vm.uuid: name for name, vm in self._cluster.vms.items()}
+        self._former: dict[str, str] = {}
 
     def resource(self) -> Resource[Spec]:
         """Return the resource for `converge`."""
@@ -90,6 +94,10 @@ class Coordinator(Generic[Spec]):
 
     def _plan(self, host: Hypervisor, spec: Spec) -> Plan:
         name = self._inner.name(spec)
+        domain = None if name in self._cluster.vms else host.domain(name)
+        if domain is not None and domain.UUIDString() in self._names:
+            self._former[name] = self._names[domain.UUIDString()]
+            self._cluster.follow_rename(self._former[name], name)
         vm = self._cluster.vms.get(name)
         if vm and (node := self._host_of(vm)) != self._node:
             plan = self._elsewhere(spec)
@@ -122,7 +130,12 @@ class Coordinator(Generic[Spec]):
             refuse(name, ["has left this host during an interrupted task; run kvm_ha with 'maintenance: false' here"])
         starts = has_changes and operation.state == "running" and not self._is_active(name)
         desired = None if operation.enabled is False else self._desired(name, vm, operation)
-        update = self._cluster.plan_update(name, desired, operation.options, starts)
+        if desired and operation.new_name:
+            renamed = replace(desired, name=operation.new_name)
+            refuse(name, option_problems(renamed, self._cluster.vms))
+            # A VM joins the cluster after all other changes.
+            desired = desired if vm else renamed
+        update = self._cluster.plan_update(desired.name if desired else name, desired, operation.options, starts)
         destination = self._destination(vm, operation, has_changes) if vm and operation.destination else ""
         held = vm if vm and (has_changes or vm.held_by) else None
         return Job(spec, operation, update, held, self._is_active(name), destination)
@@ -159,6 +172,9 @@ class Coordinator(Generic[Spec]):
     @contextmanager
     def _holding(self, outcomes: Sequence[Outcome]) -> Iterator[None]:
         own = [outcome for outcome in outcomes if outcome.name in self._jobs]
+        for outcome in (outcome for outcome in own if outcome.name in self._former):
+            with errors_of([outcome]):
+                self._rename(self._former[outcome.name], outcome.name)
         self._hold([outcome for outcome in own if (vm := self._jobs[outcome.name].held) and not vm.held_by])
         with self._inner.around(outcomes):
             yield
@@ -173,6 +189,11 @@ class Coordinator(Generic[Spec]):
                     expected = self._jobs[outcome.name].destination or self._node
                     moved = set(status.hosts_of(outcome.name)) - {expected, self._node if outcome.error else ""}
                     outcome.plan.warnings += [f"the cluster has moved it to {status.name_of(node)}." for node in moved]
+
+    def _rename(self, old: str, new: str) -> None:
+        """Rename a resource. The agent does not stop the VM for the former one, which no longer exists."""
+        edit_cib(self._host, lambda configuration: rename_vm(configuration, old, new))
+        wait_until_idle(self._host, _SECONDS)
 
     def _hold(self, outcomes: Sequence[Outcome]) -> None:
         if not outcomes:
@@ -200,13 +221,19 @@ class Coordinator(Generic[Spec]):
             self._facts[outcome.name] = self._inner.facts(self._host, job.spec)
         if job.held is None:
             if is_complete and update.after and not update.before:
-                identifier = self._host.connection.lookupByName(outcome.name).UUIDString()
+                identifier = self._host.connection.lookupByName(update.name).UUIDString()
                 update = replace(update, after=replace(update.after, uuid=identifier))
+                self._jobs[update.name] = job
             return [update] if is_complete else []
         after = update.after if is_complete else replace(job.held, held_by="")
+        domain = domain_with(self._host, job.held.uuid) if job.operation.new_name else None
+        name = outcome.name if domain is None else domain.name()
+        if name != outcome.name:
+            self._rename(outcome.name, name)
+            self._jobs[name], after = job, after and replace(after, name=name)
         if after and (job.held.held_by or outcome.name in self._prepared):
             after = self._saved(job, after, is_complete)
-        return [UpdateResource(outcome.name, replace(job.held, held_by=self._node), after)]
+        return [UpdateResource(name, replace(job.held, name=name, held_by=self._node), after)]
 
     def _saved(self, job: Job, vm: ClusterVm, is_complete: bool) -> ClusterVm:
         """Update the record of a changed VM. Return the VM with the power state that the cluster must maintain."""

@@ -33,6 +33,8 @@ class Operation:
     pools: Collection[str] = ()
     # Reasons why this is impossible for a VM in the cluster.
     problems: Collection[str] = ()
+    # The name afterwards, if it changes.
+    new_name: str = ""
     # For a migration: the URI and the host name of the destination, and all VMs of the task.
     destination: tuple[str, str] | None = None
     companions: Collection[str] = ()

@@ -18,7 +18,7 @@ from ..._core.plan import Change, PlanEntry
 from ..._core.units import MIB, libvirt_bytes
 from .checks import node_problems, option_problems, refuse, simulate
 from .cib import edit_cib
-from .definition import NODE_LISTS, ClusterVm, read_vms, write_vms
+from .definition import NODE_LISTS, ClusterVm, read_vms, rename_vm, write_vms
 from .member import Member, run_agent
 from .spec import HaSpec
 from .state import Status, current_status, foreign_vms, last_known_cib
@@ -103,6 +103,12 @@ class Cluster:
     def status(self) -> Status:
         """Return the status. Raise KvmError if Pacemaker does not run, or has no quorum."""
         return current_status(self.host)
+
+    def follow_rename(self, old: str, new: str) -> None:
+        """Let later plans find a VM by a new name."""
+        rename_vm(self._planned.find("configuration"), old, new)
+        self.vms[new] = replace(self.vms.pop(old), name=new)
+        self._simulated = None
 
     def check_not_foreign(self, name: str) -> None:
         """Raise ValidationError if another program has added a VM to the cluster."""

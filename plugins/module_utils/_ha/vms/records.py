@@ -22,7 +22,7 @@ from ..._core.plan import Outcome, Plan, Resource, Spec
 from ..._core.timeout import call_with_timeout
 from ..._core.units import MIB
 from ..._libvirt.cluster_records import read_records
-from ..._libvirt.record_store import LOCAL_INDEX, Store, read_store
+from ..._libvirt.record_store import LOCAL_INDEX, Store, domain_with, read_store
 from ..._libvirt.vm_record import FORMAT, describe, packed
 from ..._storage.usage.identity import path_of
 from ..._storage.usage.image_names import read_mounts, shared_name
@@ -231,7 +231,9 @@ def with_records(host: Hypervisor, resource: Resource[Spec]) -> Resource[Spec]:
         with resource.around(outcomes):
             yield
         if outcomes:
-            keep_records(host, [outcome.name for outcome in outcomes])
+            # A VM can have another name by now.
+            domains = filter(None, (domain_with(host, uuid) for uuid in uuids))
+            keep_records(host, {*(outcome.name for outcome in outcomes), *(domain.name() for domain in domains)})
 
     return replace(resource, plan=plan, around=around)
 

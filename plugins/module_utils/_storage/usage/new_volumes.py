@@ -75,11 +75,24 @@ def copy_to_host(host: Hypervisor, source: Any, other: Hypervisor, target: Any) 
 
 
 def convert_into(
-    host: Hypervisor, path: str, image_format: str, source: str, source_format: str, options: Sequence[str] = ()
+    host: Hypervisor,
+    path: str,
+    image_format: str,
+    source: str,
+    source_format: str,
+    options: Sequence[str] = (),
+    launcher: Sequence[str] = (),
 ) -> None:
-    """Convert an image with qemu-img into a volume that this run has created."""
+    """Convert an image with qemu-img into a volume that this run has created. `launcher` precedes the command."""
     _require_created(host, path)
-    host.run(["qemu-img", "convert", "-f", source_format, "-O", image_format, *options, source, path])
+    host.run([*launcher, "qemu-img", "convert", "-f", source_format, "-O", image_format, *options, source, path])
+
+
+def back_up_into(host: Hypervisor, domain: Any, paths: Sequence[str], xml: str) -> None:
+    """Start the job that copies disks of a running VM into volumes that this run has created (virDomainBackupBegin)."""
+    for path in paths:
+        _require_created(host, path)
+    domain.backupBegin(xml, None, libvirt.VIR_DOMAIN_BACKUP_BEGIN_REUSE_EXTERNAL)
 
 
 def wipe_created(host: Hypervisor, volume: Any) -> None:

@@ -129,19 +129,19 @@ def _creation_steps(vm: str, domain_xml: Any, new_disks: Sequence[ProvisionedDis
     if not new_disks:
         return [DefineVm(vm, to_xml(domain_xml), "define VM", summary)]
     return [
-        DefineVm(vm, to_xml(_without_disks(domain_xml, new_disks)), "define VM", summary),
+        DefineVm(vm, to_xml(without_disks(domain_xml, new_disks)), "define VM", summary),
         *(disk.change for disk in new_disks if disk.change),
         DefineVm(vm, to_xml(domain_xml), "complete VM", ", ".join(disk.disk.name for disk in new_disks)),
     ]
 
 
-def _without_disks(domain_xml: Any, new_disks: Sequence[ProvisionedDisk]) -> Any:
-    """Return a copy of the domain XML without disks, and with the new volumes in its journal."""
+def without_disks(domain_xml: Any, new_disks: Sequence[ProvisionedDisk], **more: Any) -> Any:
+    """Return a copy of the domain XML without disks, and with the new volumes and `more` in its journal."""
     incomplete = deepcopy(domain_xml)
     for node in incomplete.findall("devices/disk"):
         remove_element(node)
     volumes = [disk.volume_ref for disk in new_disks]
-    edit_metadata(incomplete, {"seed": None, "journal": journal.with_volumes({}, journal.CREATE, volumes)})
+    edit_metadata(incomplete, {"seed": None, "journal": journal.with_volumes({}, journal.CREATE, volumes, **more)})
     return incomplete
 
 

@@ -22,16 +22,16 @@ from ..._storage.usage.state import VolumeState
 from ..._storage.usage.trash import VM, VOLUME, Deletion, new_id
 from ..._template.library.library import IMAGE
 from ..._xml.domain.devices.disk import Disk, source_of
-from ..._xml.domain.ignition import ignition_volume
 from . import journal
 from .changes import SetAutostart, SetMetadata, Undefine
-from .disks import listed_volume, seed_volume, volume_at, volume_of
+from .disks import listed_volume, volume_at, volume_of
 from .guest_payloads import payload_paths, seed_identity
 from .install.status import volumes_of
 from .plan_context import PlanContext
 from .power import DefineTransient, PowerOff
 from .spec import VmSpec
 from .state import VmState
+from .volume_names import generated_for
 
 
 @dataclass(frozen=True)
@@ -77,7 +77,7 @@ def _plan_vm(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> 
     generated, files, disks = (
         {_volume_ref(volume): volume for volume in volumes}
         for volumes in (
-            _generated_volumes(spec, state, context),
+            _generated_volumes(state, context),
             _snapshot_files(state, context),
             _volumes(spec, state, context, plan),
         )
@@ -99,7 +99,9 @@ def _plan_vm(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> 
 
 def deletion_of(state: VmState, reason: str, context: PlanContext) -> Deletion:
     """Return the entry of a VM in the trash. An interrupted deletion continues with its entry."""
-    labels = {name: state.record[name] for name in ("fleet", "project", "tags") if state.record.get(name)}
+    labels = {
+        name: state.record[name] for name in ("fleet", "project", "tags", "former_names") if state.record.get(name)
+    }
     labels["uuid"] = state.config.findtext("uuid")
     labels.update(seed_identity(state.config, context))
     return Deletion(VM, state.name, reason, state.name, labels, journal.trash_id(state.record) or new_id())
@@ -168,11 +170,10 @@ def _volumes(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> 
         yield from _interrupted_moves(state, context)
 
 
-def _generated_volumes(spec: VmSpec, state: VmState, context: PlanContext) -> Iterator[VolumeState]:
+def _generated_volumes(state: VmState, context: PlanContext) -> Iterator[VolumeState]:
     """Yield the volumes without guest data: the seed, the Ignition configuration, and the installer."""
-    names = (seed_volume(spec.name), ignition_volume(spec.name))
     payloads = map(context.volume_at, payload_paths(state.config))
-    yield from (volume for volume in payloads if volume and volume.name in names)
+    yield from (volume for volume in payloads if volume and generated_for(volume.name) in state.names)
     installer = volumes_of(state.record.get("installation") or {})
     yield from filter(None, (listed_volume(volume_ref, context) for volume_ref in installer))
 

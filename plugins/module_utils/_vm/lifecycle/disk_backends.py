@@ -9,7 +9,6 @@ _xml/domain/devices/disk.py defines the options that select the source of an ima
 from __future__ import annotations
 
 from dataclasses import replace
-from itertools import count
 from typing import Callable
 
 from ..._core.dataclass import dataclass
@@ -26,6 +25,7 @@ from ..._template.library.library import Template
 from ..._xml.domain.devices.device import DeviceSpec
 from ..._xml.domain.devices.disk import image_source, preallocation
 from .plan_context import PlanContext
+from .volume_names import belongs_to_other_vm, numbered
 
 # A linked clone or a thin volume needs little at first. A pool with less free space counts as full.
 MIN_FREE_BYTES = MIB
@@ -130,7 +130,7 @@ def _empty_volume(request: DiskRequest) -> ProvisionedDisk:
         change = CreateVolume(request.pool, name, size, image_format, preallocation=how, secret=request.secret)
         return change, size if how in ALLOCATES_ALL else MIN_FREE_BYTES
 
-    return _new_volume(request, image_format, create)
+    return new_volume(request, image_format, create)
 
 
 def _template_clone(request: DiskRequest, template: Template, linked: bool) -> ProvisionedDisk:
@@ -144,7 +144,7 @@ def _template_clone(request: DiskRequest, template: Template, linked: bool) -> P
         volumes = (request.pool, name, template.pool, template.image)
         return CloneVolume(*volumes, size, secret=request.secret, size=template.size), template.size
 
-    return _new_volume(request, "qcow2", create)
+    return new_volume(request, "qcow2", create)
 
 
 def _clone_size(request: DiskRequest, template: Template) -> int:
@@ -165,9 +165,7 @@ def _clone_size(request: DiskRequest, template: Template) -> int:
     return size
 
 
-def _new_volume(
-    request: DiskRequest, image_format: str, create: Callable[[str], tuple[Change, int]]
-) -> ProvisionedDisk:
+def new_volume(request: DiskRequest, image_format: str, create: Callable[[str], tuple[Change, int]]) -> ProvisionedDisk:
     """Return a disk on a new volume.
 
     `create` returns the change that creates a volume of the given name, and the number of bytes that it allocates.
@@ -184,15 +182,14 @@ def _new_volume(
 
 
 def _volume_name(request: DiskRequest, image_format: str) -> str:
-    """Return the name of a new volume. It gets a number if a snapshot of the VM needs the volume of an earlier disk."""
-    context, stem = request.context, f"{request.vm}-{request.disk.name}"
-    name = f"{stem}.{image_format}"
+    """Return the name of a new volume. It gets a number if a snapshot of the VM or another VM needs that name."""
+    context, name = request.context, f"{request.vm}-{request.disk.name}.{image_format}"
     volume = context.volume(request.pool, name)
     disks = (node for snapshot in context.snapshots(request.vm) for node in snapshot.disks.values()) if volume else ()
-    if volume is None or context.image_of(volume.path) not in map(context.image_of, disks):
-        return name
-    names = (f"{stem}-{number}.{image_format}" for number in count(2))
-    return next(name for name in names if not context.volume_exists(request.pool, name))
+    in_snapshot = volume is not None and context.image_of(volume.path) in map(context.image_of, disks)
+    if in_snapshot or belongs_to_other_vm(request.vm, request.pool, name, context):
+        return numbered(request.pool, name, context)
+    return name
 
 
 def new_volume_directory(label: str, pool: str, image_format: str, context: PlanContext) -> str:

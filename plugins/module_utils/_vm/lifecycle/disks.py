@@ -22,11 +22,11 @@ from ..._template.library.library import IMAGE, Template
 from ..._xml.domain.devices.cdrom import Cdrom, Floppy, RemovableDrive
 from ..._xml.domain.devices.device import SEED, DeviceSpec
 from ..._xml.domain.devices.disk import CREATE_ONLY, ROOT, Disk, format_of, image_location, preallocation, source_of
-from ..._xml.domain.ignition import ignition_volume
 from .disk_backends import DiskRequest, ProvisionedDisk, existing_volume, provision_disk
 from .plan_context import PlanContext
 from .recommended import disk_settings
 from .spec import VmSpec
+from .volume_names import is_taken
 
 DEFAULT_POOL = "default"
 
@@ -69,17 +69,17 @@ def provision_clone(
     # An earlier root disk of this template is kept as long as something else uses it.
     names = (stem if number == 1 else f"{stem}-{number}" for number in count(1))
     volumes = ((name, f"{spec.name}-{name}.qcow2") for name in names)
-    name = next(name for name, volume in volumes if not _is_taken(pool, volume, context))
+    name = next(name for name, volume in volumes if not is_taken(pool, volume, context))
     return _provision(spec, replace(disk, name=name), template, pool, context)
 
 
 def _provision(
     spec: VmSpec, disk: DeviceSpec, template: Template | None, pool: str, context: PlanContext
 ) -> ProvisionedDisk:
-    provisioned = provision_disk(DiskRequest(spec.name, disk, pool, context), template, spec.clone == "linked")
+    provisioned = provision_disk(DiskRequest(spec.name, disk, pool, context), template, spec.clone != "full")
     if provisioned.change:
         check_free_name(spec.name, pool, provisioned.volume_ref.rpartition("/")[2], context)
-        _check_space(spec.name, pool, provisioned.need, context)
+        check_space(spec.name, pool, provisioned.need, context)
         _check_overcommit(spec.name, disk, pool, disk.extra.get("size", 0), context)
     return provisioned
 
@@ -114,18 +114,15 @@ def _with_path(vm: str, drive: DeviceSpec, current: Any, context: PlanContext) -
 
 def check_free_name(vm: str, pool: str, name: str, context: PlanContext) -> None:
     """Raise ValidationError if a volume with this name already exists and is not deleted before."""
-    if _is_taken(pool, name, context):
+    if is_taken(pool, name, context):
         raise ValidationError(
             f"VM '{vm}': volume '{name}' already exists in pool '{pool}' but is not attached to this VM; attach it "
             "with 'volume' and 'pool', or delete it with kvm_volume."
         )
 
 
-def _is_taken(pool: str, name: str, context: PlanContext) -> bool:
-    return f"{pool}/{name}" not in context.pending_deletions and context.volume_exists(pool, name)
-
-
-def _check_space(vm: str, pool: str, need: int, context: PlanContext) -> None:
+def check_space(vm: str, pool: str, need: int, context: PlanContext) -> None:
+    """Raise ValidationError if a pool has less than `need` free bytes."""
     free = context.pool_free(pool)
     if free < need:
         raise ValidationError(
@@ -147,11 +144,6 @@ def _check_overcommit(vm: str, disk: DeviceSpec, pool: str, size: int, context: 
 def seed_volume(vm: str) -> str:
     """Return the name of the cloud-init seed volume of a VM."""
     return f"{vm}-{SEED}.iso"
-
-
-def is_generated(vm: str, volume_ref: str) -> bool:
-    """Return whether a volume ("pool/name") is the seed or the Ignition file of a VM. These never go to the trash."""
-    return volume_ref.partition("/")[2] in (seed_volume(vm), ignition_volume(vm))
 
 
 def plan_resize(spec: VmSpec, disk: DeviceSpec, node: Any, running: str | None, context: PlanContext) -> list[Change]:

@@ -21,6 +21,7 @@ from ..._xml.domain.devices.device import SEED, SEED_TITLE, DeviceSpec
 from ..._xml.domain.devices.disk import seed_disk, source_of
 from ..._xml.domain.ignition import IGNITION, TITLE, ignition_path, ignition_volume
 from ..._xml.domain.live_methods import REQUIRES_RESTART
+from ..._xml.domain.metadata import read_metadata
 from ..._xml.fields import PropertyChange
 from .changes import DeleteDetached, WriteSeed
 from .cloud_init import CloudInit, instance_id_of, seed_files
@@ -31,6 +32,7 @@ from .nics import guest_network, has_addresses
 from .plan_context import PlanContext
 from .spec import VmSpec
 from .state import VmState
+from .volume_names import belongs_to_other_vm, generated_for, numbered
 
 if TYPE_CHECKING:
     from .update import PreparedUpdate
@@ -81,6 +83,10 @@ def desired_seed(spec: VmSpec, always: bool) -> CloudInit | None:
 def seed_payload(spec: VmSpec, config: CloudInit, domain: Any) -> Payload:
     """Return the cloud-init seed of a domain."""
     network = guest_network(domain, spec.devices.get("nics", ()))
+    if read_metadata(domain).get("cloned_from"):
+        from .cloned_guest import clone_network, with_new_machine_id
+
+        config, network = with_new_machine_id(config, domain), clone_network(domain, spec.devices.get("nics"))
     files = seed_files(config, spec.name, domain.findtext("uuid"), network)
     return Payload(spec.name, SEED, SEED, seed_volume(spec.name), files)
 
@@ -93,6 +99,8 @@ def ignition_payload(spec: VmSpec) -> Payload:
 def new_payload(spec: VmSpec, payload: Payload, pool: str, context: PlanContext) -> ProvisionedDisk:
     """Return a new volume for a payload; raise ValidationError if the pool does not support it."""
     folder = new_volume_directory(f"VM '{spec.name}': its {payload.title}", pool, "raw", context)
+    if belongs_to_other_vm(spec.name, pool, payload.volume, context):
+        payload = replace(payload, volume=numbered(pool, payload.volume, context))
     check_free_name(spec.name, pool, payload.volume, context)
     disk_type, path = context.disk_kind(pool), f"{folder}/{payload.volume}"
     if payload.kind == IGNITION and disk_type != "file":
@@ -138,8 +146,10 @@ def plan_seed_update(spec: VmSpec, state: VmState, context: PlanContext, prepare
 
 
 def _with_existing_hostname(config: CloudInit, state: VmState, context: PlanContext) -> CloudInit:
-    """Keep a host name such as web_01 that the seed already has, because a guest may use it."""
+    """Keep a host name that the seed already has, because a guest may use it: a former name, or one such as web_01."""
     name = state.name
+    if not config.hostname and state.record.get("former_names"):
+        return replace(config, hostname=seed_identity(state.config, context).get("hostname"))
     if config.hostname or hostname_for(name) == name or not is_tolerated(name):
         return config
     return replace(config, hostname=name) if seed_identity(state.config, context).get("hostname") == name else config
@@ -217,12 +227,12 @@ def _rewrite(spec: VmSpec, state: VmState, payload: Payload, path: str, context:
         return payload.write(volume.pool, volume.name)
     directory, _slash, name = path.rpartition("/")
     pool = context.pool_at(directory)
-    if not pool or name != payload.volume:
+    if not pool or generated_for(name) not in state.names:
         raise ValidationError(
             f"VM '{spec.name}': {path} of its {payload.title} is not in an active pool; start the pool."
         )
     # An interrupted run deleted the volume before writing it again.
-    return payload.write(pool, payload.volume)
+    return payload.write(pool, name)
 
 
 def deletes_payload(spec: VmSpec, domain: Any) -> bool:

@@ -109,6 +109,7 @@ def _operation(host: Hypervisor, spec: VmSpec, plan: Plan) -> Operation:
         xml=_planned_xml(domain, plan) if plan.changes else None,
         images=[backing.path for change in plan.changes if (backing := getattr(change, "backing", None))],
         problems=list(filter(reasons.get, reasons)),
+        new_name=next((name for change in plan.changes if (name := getattr(change, "new_name", ""))), ""),
     )
 
 

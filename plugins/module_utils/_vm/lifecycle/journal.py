@@ -34,12 +34,15 @@ MOVE = "move"
 MIGRATE = "migrate"
 # Volumes that a snapshot or its deletion may leave. An image stays here as long as several others are based on it.
 SNAPSHOT = "snapshot"
+# The VM has its new name, but its snapshots may not. This is the metadata field `rename`, without volumes.
+RENAME = "rename"
 
 _RUN_VM = "run kvm_vm or kvm_fleet for it first"
 _ADVICE = {
     CREATE: f"is incomplete, because its creation was interrupted; {_RUN_VM}",
     DELETE: f"is incomplete, because its deletion was interrupted; {_RUN_VM}",
     UPDATE: f"has an interrupted update; {_RUN_VM}",
+    RENAME: f"has an interrupted rename; {_RUN_VM}",
     MOVE: "has an interrupted disk move; run kvm_migrate with move_disks for it first",
     MIGRATE: "has an interrupted migration; run kvm_migrate for it on {source} first, with destination {destination}",
     SNAPSHOT: "has an interrupted change of its snapshots; run this task of kvm_snapshot again first",
@@ -91,6 +94,8 @@ def interrupted_operations(state: VmState) -> set[str]:
     found = {entry["operation"] for entry in state.record.get("journal") or ()} - {SNAPSHOT}
     if state.record.get("migration"):
         found.add(MIGRATE)
+    if state.record.get(RENAME, {}).get("name") == state.name:
+        found.add(RENAME)
     # Backing images can stay in the journal after a complete operation, but not the images that the VM writes to.
     trees = [tree for tree in (state.config, state.live) if tree is not None]
     sources = (node for tree in trees for node in tree.iterfind("devices/disk/source"))

@@ -58,13 +58,13 @@ def with_macs(spec: VmSpec, nics: Sequence[DeviceSpec], config: Any, live: Any |
         macs = [mac_of(match[nic.name]) for match in matches if nic.name in match]
         if "mac" in nic.fields or len(macs) == len(matches):
             return nic
-        mac = macs[0] if macs else _free_mac(spec, mac_for(config.findtext("uuid") or "", nic.name), context)
+        mac = macs[0] if macs else free_mac(spec, mac_for(config.findtext("uuid") or "", nic.name), context)
         return replace(nic, fields={**nic.fields, "mac": mac}) if mac else nic
 
     return replace(spec, devices={**spec.devices, "nics": tuple(map(completed, nics))})
 
 
-def _free_mac(spec: VmSpec, seed: str, context: PlanContext) -> str:
+def free_mac(spec: VmSpec, seed: str, context: PlanContext) -> str:
     """Reserve and return an unused address. `seed` selects the first candidate."""
     position, hosts = context.mac_share()
     share = (spec.mac_range or _QEMU_RANGE)[position::hosts]

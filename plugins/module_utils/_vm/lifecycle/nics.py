@@ -90,8 +90,11 @@ def guest_network(domain: Any, nics: Sequence[DeviceSpec]) -> dict[str, Any] | N
     A guest with a network configuration does not configure other interfaces. Therefore, it contains all NICs, and those
     without addresses use DHCP.
     """
-    if not has_addresses(nics):
-        return None
+    return network_config(domain, nics) if has_addresses(nics) else None
+
+
+def network_config(domain: Any, nics: Sequence[DeviceSpec]) -> dict[str, Any]:
+    """Return the configuration of cloud-init for these NICs, also if all of them use DHCP."""
     macs = macs_of(domain, nics)
     return {"version": 2, "ethernets": {alias(nic.name)[3:]: _ethernet(nic.extra, macs[nic.name]) for nic in nics}}
 

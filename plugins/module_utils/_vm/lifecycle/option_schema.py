@@ -81,18 +81,34 @@ _LIFECYCLE_OPTIONS: dict[str, Any] = {
         "unless the options for them are set.\n"
         "Only used at creation. Defaults of the template take precedence."
     ),
+    "clone_of": option(
+        "Create the VM as a copy of this VM of the same host, with all its disks. The source can run. Its disks are "
+        "copied as of one point in time, with frozen file systems if its guest agent responds.\n"
+        "The clone gets a new UUID, new MAC addresses, an empty TPM, and a cloud-init seed with a new instance ID and "
+        "host name. It does not inherit snapshots, O(ha), O(autostart), O(owner), O(fleet), O(protected), fixed "
+        "addresses, or devices of the host. Other options change the clone as they would change an existing VM.\n"
+        "Only used at creation, where it takes precedence over O(template) and O(install)."
+    ),
     "clone": option(
-        "How to create the root disk from the template. Only used at creation, and by O(rebuild).\n"
+        "How to create the root disk from O(template), or the disks from O(clone_of). Only used at creation, and by "
+        "O(rebuild). Defaults to V(linked) for a template, and to V(full) for O(clone_of).\n"
         "V(linked) - A new volume that uses the image of the template as its backing file. It stores only the blocks "
-        "that the VM writes, and is created immediately.\n"
-        "V(full) - A full copy, which does not depend on the template.",
+        "that the VM writes, and is created immediately. With O(clone_of), the source gets a snapshot, whose images "
+        "are the backing files.\n"
+        "V(full) - A full copy, which does not depend on the template or the source.",
         choices=["linked", "full"],
-        default="linked",
+    ),
+    "renamed_from": option(
+        "Former name of the VM. If a VM has this name, it is renamed. It keeps its UUID, disks, snapshots, firmware "
+        "variables, TPM state, autostart, high availability, and the host name in its seed.\n"
+        "A running VM is only renamed with O(apply=restart), O(state=restarted), or O(state=stopped). Otherwise, "
+        "RV(ignore:restart_required) lists the name, and the other options apply to the VM with its former name.\n"
+        "With this option, the VM is never created, and the VM with the former name is never deleted or purged."
     ),
     "pool": option(
         "Storage pool for new volumes of the VM.\n"
-        "If not set, new VMs use the pool of the template, and existing VMs use the pool of their first disk. Without "
-        "either, the default is V(default)."
+        "If not set, new VMs use the pool of the template, clones that of each disk of O(clone_of), and existing VMs "
+        "that of their first disk. Otherwise, the default is V(default)."
     ),
     "mac_range": option(
         "First and last MAC address for new NICs without O(nics[].mac), such as "

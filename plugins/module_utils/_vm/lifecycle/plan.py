@@ -67,7 +67,12 @@ def _plan_on(host: Hypervisor, spec: VmSpec, state: VmState | None) -> Plan:
         return Plan(spec.name, forget)
     from .plan_context import PlanContext
 
-    plan = plan_vm(spec, state, PlanContext(host))
+    if spec.renamed_from or (state is not None and state.record.get("rename")):
+        from .rename import plan_with_rename
+
+        plan = plan_with_rename(host, spec, state, PlanContext(host))
+    else:
+        plan = plan_vm(spec, state, PlanContext(host))
     plan.changes += forget
     return plan
 
@@ -109,6 +114,7 @@ def _plan_changes(spec: VmSpec, state: VmState | None, context: PlanContext) -> 
     plan = VmPlan(spec.name)
     context.pending_deletions = ()
     _check_expected(spec, state)
+    found = state
     if state is not None and state.record.get("journal"):
         from . import recovery
 
@@ -118,10 +124,9 @@ def _plan_changes(spec: VmSpec, state: VmState | None, context: PlanContext) -> 
         return plan
     from . import create
 
-    effective = spec if state is not None else create.with_template(spec, context)
+    effective = spec if state is not None or spec.plan_clone else create.with_template(spec, context)
     if state is None:
-        plan.warnings += _warn_no_boot_device(spec)
-        plan.changes += create.plan_creation(spec, effective, context)
+        spec = _plan_creation(spec, effective, found, context, plan)
     else:
         spec, state = _with_origin(spec, state, context, plan)
         if spec.rebuild or not spec.keep_previous:
@@ -148,6 +153,20 @@ def _plan_changes(spec: VmSpec, state: VmState | None, context: PlanContext) -> 
     if state is None or _starts_vm(plan.changes):
         context.check_maintenance(spec.name)
     return plan
+
+
+def _plan_creation(
+    spec: VmSpec, effective: VmSpec, earlier: VmState | None, context: PlanContext, plan: Plan
+) -> VmSpec:
+    """Plan a new VM, and return the specification for the rest of the plan. `earlier` is an incomplete VM."""
+    from . import create
+
+    if spec.plan_clone:
+        spec.plan_clone(spec, earlier, context, plan)
+        return replace(spec, install=None)
+    plan.warnings += _warn_no_boot_device(spec)
+    plan.changes += create.plan_creation(spec, effective, context)
+    return spec
 
 
 def _with_origin(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> tuple[VmSpec, VmState]:
@@ -301,7 +320,7 @@ def _warn_no_boot_device(spec: VmSpec) -> list[str]:
 def _warn_template_mismatch(spec: VmSpec, state: VmState) -> list[str]:
     """Return a warning if an existing VM was not created from the given template, and is not rebuilt from it."""
     current = state.record.get("template")
-    if not spec.template or spec.template.partition(":")[0] == current:
+    if not spec.template or spec.clone_of or spec.template.partition(":")[0] == current:
         return []
     origin = f"was created from template {current}" if current else "was not created from a template"
     return [f"it {origin}; template '{spec.template}' is ignored, because it is only used at creation."]

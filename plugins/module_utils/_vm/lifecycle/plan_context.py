@@ -41,6 +41,7 @@ from ..._storage.usage.state import (
     read_volume,
     volume_state,
 )
+from ..._storage.usage.trash import pool_directories, read_parts
 from ..._template.library.library import Template, expected_template, is_renamed
 from ..._xml.domain.default_domain import Platform, select_platform
 from ..._xml.domain.devices.interface import mac_of
@@ -239,6 +240,22 @@ class PlanContext:
     def kept_disks(self, vm: str) -> Mapping[str, str]:
         """Return the disks that were kept when a VM was deleted: paths by volume ("pool/name")."""
         return kept_disks(self._host, vm)
+
+    def former_names_in_trash(self) -> Collection[str]:
+        """Return the former names of the VMs in the trash."""
+
+        def read() -> set[str]:
+            parts = (part for part in read_parts(pool_directories(self._host)) if part.is_known)
+            return {name for part in parts for name in part.record["labels"].get("former_names", ())}
+
+        names: set[str] = self._host.cached("former names in the trash", read)
+        return names
+
+    def backup_targets(self, vm: str) -> list[str]:
+        """Return the paths that the backup job of a VM writes to, if it has one."""
+        from .backup_job import backup_targets
+
+        return backup_targets(self._host.domain(vm))
 
     def follows_balloon(self, vm: str) -> bool:
         """Return whether the guest of a running VM has a balloon driver, which reports memory statistics."""

@@ -26,6 +26,7 @@ def specs_to_purge(host: Hypervisor, params: Mapping[str, Any]) -> list[VmSpec]:
     if not params["purge"]:
         return []
     listed = {*(item["name"] for item in params["vms"]), *params["listed_elsewhere"]}
+    listed.update(item.get("renamed_from") for item in (*params["vms"], params["defaults"] or {}))
     statuses = host.cached("domain statuses", lambda: all_statuses(host.connection))
     unlisted = _members(statuses, statuses.keys() - listed, params["fleet"])
     if unlisted and not params["purge_all"]:

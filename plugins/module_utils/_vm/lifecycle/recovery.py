@@ -20,11 +20,12 @@ from ..._xml.domain.devices.disk import source_of
 from ..._xml.domain.metadata import edit_metadata
 from . import journal
 from .changes import DeleteIncompleteVm, SetMetadata, Undefine
-from .disks import is_generated, unreferenced_volumes
+from .disks import listed_volume, unreferenced_volumes
 from .plan_context import PlanContext
 from .power import PowerOff, PowerTransition
 from .spec import VmSpec
 from .state import VmState
+from .volume_names import generated_for
 
 
 def plan_recovery(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> VmState | None:
@@ -106,9 +107,24 @@ def _undo_creation(state: VmState, volumes: list[str], context: PlanContext, pla
             f"VM '{state.name}' is running without disks, because its creation was interrupted; power it off and run "
             "the play again."
         )
-    unused = unreferenced_volumes(state.name, volumes, context, plan)
+    copied = _abort_copy(state, context, plan)
+    unused = [*copied, *unreferenced_volumes(state.name, [ref for ref in volumes if ref not in copied], context, plan)]
     plan.changes.append(DeleteIncompleteVm(state.name, tuple(unused)))
     return unused
+
+
+def _abort_copy(state: VmState, context: PlanContext, plan: Plan) -> list[str]:
+    """Plan to abort the job in which the source of an incomplete clone writes to its volumes. Return these."""
+    entries = journal.entries_of(state.record, journal.CREATE)
+    source = entries[0].get("source")
+    paths = context.backup_targets(source) if source else ()
+    volumes = {entry["volume"]: listed_volume(entry["volume"], context) for entry in entries} if paths else {}
+    copied = {volume_ref: volume.path for volume_ref, volume in volumes.items() if volume and volume.path in paths}
+    if source and copied:
+        from .backup_job import AbortBackup
+
+        plan.changes.append(AbortBackup(source, tuple(copied.values())))
+    return list(copied)
 
 
 def _undo_update(state: VmState, volumes: list[str], context: PlanContext, plan: Plan) -> list[str]:
@@ -117,7 +133,7 @@ def _undo_update(state: VmState, volumes: list[str], context: PlanContext, plan:
     detached = [volume_ref for volume_ref in volumes if volume_ref.partition("/")[2] not in attached]
     unused = unreferenced_volumes(state.name, detached, context, plan)
     for volume_ref in unused:
-        reason = AT_ONCE if is_generated(state.name, volume_ref) else "an interrupted update left it"
+        reason = AT_ONCE if generated_for(volume_ref) else "an interrupted update left it"
         plan.changes.append(DeleteVolume.at(volume_ref, state.name, True, reason))
     before, after = state.record["journal"], journal.with_volumes(state.record, journal.UPDATE, ())
     note = "clear the list of volumes of an interrupted run"

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from ..._core.check_mode import assumed_option
@@ -32,6 +33,10 @@ def needs_wait(spec: VmSpec) -> bool:
     return (spec.wait_for != "none" or bool(spec.health_check)) and spec.state in ("running", "restarted", "reset")
 
 
+def _current_name(host: Hypervisor, spec: VmSpec) -> str:
+    return spec.new_name if spec.new_name and host.domain(spec.name) is None else spec.name
+
+
 def wait_until_ready(host: Hypervisor, spec: VmSpec, report: Report) -> None:
     """Wait until a VM meets its `wait_for` condition and passes its health checks.
 
@@ -39,7 +44,7 @@ def wait_until_ready(host: Hypervisor, spec: VmSpec, report: Report) -> None:
     """
     from ..guest.waiting import GuestWait
 
-    domain = require_domain(host, spec.name)
+    domain = require_domain(host, _current_name(host, spec))
     if spec.wait_for != "none":
         from ..guest import addresses
 
@@ -73,7 +78,7 @@ def vm_resource(brief: bool, report: Report) -> Resource[VmSpec]:
     return Resource(
         name=lambda spec: spec.name,
         plan=lambda host, spec: plan_for(host, spec, brief),
-        facts=lambda host, spec: read_current_facts(host, spec.name, brief),
+        facts=lambda host, spec: read_current_facts(host, _current_name(host, spec), brief),
         needs_wait=needs_wait,
         plans_last=lambda spec: spec.state == "absent",
         wait_until_ready=lambda host, spec: wait_until_ready(host, spec, report),
@@ -99,10 +104,17 @@ def converge_vms(
     check_list(specs)
     nics = [(nic.fields, spec.name) for spec in specs for nic in spec.devices.get("nics", ())]
     host.mac_owners = {**{nic["mac"]: vm for nic, vm in nics if "mac" in nic}, **host.mac_owners}
-    with lock_vms(host, [spec.name for spec in specs], dry_run):
+    names = [name for spec in specs for name in (spec.name, spec.renamed_from, spec.clone_of) if name]
+    with lock_vms(host, names, dry_run):
+        if any(spec.renamed_from for spec in specs):
+            from .rename import with_current_names
+
+            specs = with_current_names(host, specs)
         _check_uuids(host, specs)
         resource = with_ha(host, vm_resource(brief, report), skip_moved)
-        return converge(host, resource, specs, dry_run, parallel, tuple(turn) if turn else None)
+        outcomes = converge(host, resource, specs, dry_run, parallel, tuple(turn) if turn else None)
+    listed = {spec.name: spec.new_name for spec in specs}
+    return [replace(outcome, name=listed[outcome.name] or outcome.name) for outcome in outcomes]
 
 
 def _check_uuids(host: Hypervisor, specs: Sequence[VmSpec]) -> None:

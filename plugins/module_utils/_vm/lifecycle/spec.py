@@ -8,7 +8,7 @@ from __future__ import annotations
 import uuid
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import field, fields, replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Callable
 
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
@@ -17,11 +17,14 @@ from ..._core.text import check_xml_text
 from ..._xml.domain.argument_spec_data import INDEX
 
 if TYPE_CHECKING:
+    from ..._core.plan import Plan
     from ..._ha.vms.spec import HaSpec
     from ..._xml.domain.custom_xml import CustomXml
     from ..._xml.domain.devices.device import DeviceSpec
     from .cloud_init import CloudInit
     from .install.spec import Install
+    from .plan_context import PlanContext
+    from .state import VmState
 
 _MAX_SECONDS = 7 * 24 * 3600
 
@@ -39,7 +42,14 @@ class VmSpec:
     state: str = "present"
     template: str | None = None
     os: str | None = None
-    clone: str = "linked"
+    # None selects a linked clone of a template, and a full clone of a VM.
+    clone: str | None = None
+    clone_of: str | None = None
+    # Adds the creation of a clone to a plan, see _vm/clone. It gets the state of an incomplete earlier clone.
+    plan_clone: Callable[[VmSpec, VmState | None, PlanContext, Plan], None] | None = field(default=None, compare=False)
+    renamed_from: str | None = None
+    # The desired name, as long as the VM has its former one. `name` is the former one then.
+    new_name: str | None = None
     rebuild: bool = False
     # Whether to keep the root disk that a rebuild has replaced.
     keep_previous: bool = True
@@ -95,6 +105,7 @@ class VmSpec:
         check_wait("start_delay", params.get("start_delay", 0), 0)
         normalized = {
             "name": name,
+            **{option: _other_vm(name, option, params) for option in ("clone_of", "renamed_from")},
             "uuid": _uuid(params),
             "mac_range": _mac_range(params),
             "machine": _machine(params),
@@ -111,6 +122,12 @@ class VmSpec:
         normalized["expected"] = {key: value for key, value in expected.items() if value is not None}
         others = {item.name: params[item.name] for item in fields(cls) if item.name in params}
         return cls(**{**others, **normalized})
+
+
+def _other_vm(name: str, option: str, params: Mapping[str, Any]) -> str | None:
+    if params.get(option) == name:
+        raise ValidationError(f"{option} is the name of the VM itself; name another VM, or remove it.")
+    return check_name(f"{option}: VM", params[option]) if params.get(option) else None
 
 
 def _mac_range(params: Mapping[str, Any]) -> range | None:

@@ -63,6 +63,11 @@ class VmState:
         return metadata.read_metadata(self.config)
 
     @property
+    def names(self) -> set[str]:
+        """Return the name of the VM, and its former names."""
+        return {self.name, *self.record.get("former_names", ())}
+
+    @property
     def copy_of(self) -> str | None:
         """Return the UUID of the member of a fleet from which another program has copied this VM, or None."""
         member: str | None = self.record.get("member")

@@ -7,17 +7,22 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
+from threading import Lock
 from typing import Any
 
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._storage.usage.changes import volume_xml
-from ..._storage.usage.gate import delete_volumes
+from ..._storage.usage.gate import ImageInUse, delete_volumes
 from ..._storage.usage.new_volumes import create_volume, fill_volume
 from ..._storage.usage.remote_files import temporary_pool
+from ..._xml.domain.metadata import read_metadata
 
-_TPM_STATE = "/var/lib/libvirt/swtpm"
+_TPM_STATE, _VARIABLES = "/var/lib/libvirt/swtpm", "/var/lib/libvirt/qemu/nvram"
+# libvirt allows one pool for a directory, and VMs are changed in several threads.
+_POOL_LOCK = Lock()
 
 
 def has_state_files(domain: Any) -> bool:
@@ -31,18 +36,50 @@ def read_state_files(domain: Any) -> dict[str, bytes]:
 
 
 def _state_files(domain: Any) -> list[str]:
-    files = _variable_files(domain)
+    files = [variables_file(domain)]
     if domain.find("devices/tpm/backend[@type='emulator']") is not None:
         files += map(str, Path(_TPM_STATE, domain.findtext("uuid")).glob("tpm*/*.permall"))
     return files
 
 
-def _variable_files(domain: Any) -> list[str]:
-    """Return the file with the firmware variables, by default that of libvirt."""
+def variables_file(domain: Any) -> str:
+    """Return the file with the firmware variables, by default that of libvirt, or ""."""
     file = domain.xpath("string(os/nvram/source/@file)") or (domain.findtext("os/nvram") or "").strip()
     if domain.find("os[@firmware='efi']") is not None and not file:
-        return [f"/var/lib/libvirt/qemu/nvram/{domain.findtext('name')}_VARS.fd"]
-    return [file]
+        return f"{_VARIABLES}/{domain.findtext('name')}_VARS.fd"
+    return str(file)
+
+
+def is_named_after(file: str, vm: str) -> bool:
+    """Return whether a file with firmware variables has the name that libvirt gives it for a VM."""
+    return Path(file).stem == f"{vm}_VARS"
+
+
+def variables_for(vm: str, file: str) -> str:
+    """Return the default path for a VM's copy of a file with firmware variables."""
+    original = Path(file)
+    return f"{original.parent if original.stem.endswith('_VARS') else _VARIABLES}/{vm}_VARS{original.suffix}"
+
+
+def set_variables_file(domain: Any, file: str) -> None:
+    """Replace the path of the firmware variables in a domain XML, if it has one."""
+    for node in domain.xpath("os/nvram/source[@file]"):
+        node.set("file", file)
+    for node in domain.xpath("os/nvram[not(source)][normalize-space()]"):
+        node.text = file
+
+
+def copy_variables(host: Hypervisor, file: str, domain: Any) -> None:
+    """Give the stopped VM with this XML the firmware variables in another file, if that exists."""
+    if os.path.exists(file):
+        write_state_files(host, domain, {variables_file(domain): _read(file)})
+
+
+def delete_variables(host: Hypervisor, vm: str, file: str) -> None:
+    """Delete the former file with the firmware variables of a VM, unless it is in use."""
+    folder, name = os.path.split(file)
+    with _POOL_LOCK, temporary_pool(host, f"kvmops-state.{vm}", folder) as pool, suppress(ImageInUse):
+        delete_volumes(host, [f"{pool}/{name}"], vm, assume_unused=True)
 
 
 def _read(file: str) -> bytes:
@@ -58,10 +95,13 @@ def write_state_files(host: Hypervisor, domain: Any, contents: Mapping[str, byte
     libvirt sets their owner when the VM starts.
     """
     vm, tpm_state = domain.findtext("name"), f"{_TPM_STATE}/{domain.findtext('uuid')}/"
-    for file, content in contents.items():
-        if ".." in file.split("/") or not (file in _variable_files(domain) or file.startswith(tpm_state)):
+    former_names = read_metadata(domain).get("former_names", ())
+    for path, content in contents.items():
+        # A snapshot can be older than a rename.
+        file = variables_file(domain) if any(is_named_after(path, name) for name in former_names) else path
+        if ".." in file.split("/") or not (file == variables_file(domain) or file.startswith(tpm_state)):
             raise KvmError(f"VM '{vm}': {file} is not one of its state files, so it was not written.")
         folder, name = os.path.split(file)
-        with temporary_pool(host, f"kvmops-state.{vm}", folder) as pool:
+        with _POOL_LOCK, temporary_pool(host, f"kvmops-state.{vm}", folder) as pool:
             delete_volumes(host, [f"{pool}/{name}"], vm, assume_unused=True, replacing=True)
             fill_volume(host, create_volume(host, pool, volume_xml(name, len(content), "raw", mode="0600")), content)

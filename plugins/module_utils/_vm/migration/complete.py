@@ -19,8 +19,9 @@ from ..._storage.usage.changes import DeleteVolumes
 from ..._storage.usage.gate import undefine_domain
 from ..._storage.usage.trash import VOLUME, Deletion
 from ..lifecycle.changes import SetMetadata
-from ..lifecycle.disks import is_generated, listed_volume
+from ..lifecycle.disks import listed_volume
 from ..lifecycle.plan_context import PlanContext
+from ..lifecycle.volume_names import generated_for
 from .files import delete_variables, is_on_shared_storage
 from .images import variable_files
 from .peer import peer
@@ -54,7 +55,7 @@ class CompleteMigration(Change):
 
     def _deletions(self) -> list[DeleteVolumes]:
         vm = self.spec.name
-        generated = tuple(volume for volume in self.volumes if is_generated(vm, volume))
+        generated = tuple(volume for volume in self.volumes if generated_for(volume))
         disks = tuple(volume for volume in self.volumes if volume not in generated)
         reason = f"the VM was migrated to {self.spec.host} with a copy of it"
         deletion = Deletion(VOLUME, disks[0].partition("/")[2], reason, vm) if disks else None

@@ -161,7 +161,7 @@ class DiskPlanner:
         if _volume_ref(volume) not in leftovers and self._there.volume_exists(volume.pool, volume.name):
             yield (
                 f"has the volume {volume.pool}/{volume.name}, but the destination has another volume with this name; "
-                "delete it there with kvm_volume"
+                "delete it there with kvm_volume if no VM needs it, or move this disk to another pool"
             )
 
     def _copy(self, spec: MigrationSpec, image: Image, volume: VolumeState) -> DiskCopy:

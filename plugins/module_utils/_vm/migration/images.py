@@ -12,12 +12,12 @@ from ..._core.dataclass import dataclass
 from ..._core.libs import etree
 from ..._storage.usage.state import VolumeState
 from ..._xml.domain.devices.disk import source_of, target_of
-from ..._xml.domain.ignition import ignition_volume
 from ..._xml.xml import parse_xml, remove_all, to_xml
-from ..lifecycle.disks import seed_volume, volume_of
+from ..lifecycle.disks import volume_of
 from ..lifecycle.install.status import volumes_of
 from ..lifecycle.plan_context import PlanContext
 from ..lifecycle.state import VmState
+from ..lifecycle.volume_names import generated_for
 
 if TYPE_CHECKING:
     from lxml.etree import _Element
@@ -56,15 +56,19 @@ class Image:
 def images_of(state: VmState, is_live: bool) -> Iterator[Image]:
     """Yield the images of a VM, first those of the live XML if `is_live` is set. An image can occur several times."""
     recorded = [(INSTALLER, volume) for volume in volumes_of(state.record.get("installation") or {})]
-    own = {seed_volume(state.name), ignition_volume(state.name), *(ref.partition("/")[2] for _kind, ref in recorded)}
+    installer = {ref.partition("/")[2] for _kind, ref in recorded}
+
+    def has_own_name(path: str) -> bool:
+        return path.rpartition("/")[2] in installer or generated_for(path) in state.names
+
     for tree in (state.live, state.config) if is_live and state.live is not None else (state.config,):
         for node in tree.iterfind("devices/disk"):
-            is_own = node.find("readonly") is None or source_of(node).rpartition("/")[2] in own
+            is_own = node.find("readonly") is None or has_own_name(source_of(node))
             yield Image(DISK, target_of(node), node, tree is state.live, is_own)
         for node, path in _files(tree):
             name = "firmware configuration" if node.tag == "entry" else node.tag
             kind = VARIABLES if name == VARIABLES else FILE
-            is_own = kind == VARIABLES or path.rpartition("/")[2] in own
+            is_own = kind == VARIABLES or has_own_name(path)
             yield Image(kind, name, file_disk(path), is_own=is_own)
     if state.record.get("previous"):
         recorded.append((PREVIOUS, state.record["previous"]["volume"]))

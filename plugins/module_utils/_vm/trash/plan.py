@@ -22,10 +22,11 @@ from ..._xml.domain.devices.interface import mac_of
 from ..._xml.domain.metadata import edit_metadata, read_metadata
 from ..lifecycle import journal
 from ..lifecycle.definition import Definition
-from ..lifecycle.guest_payloads import empty_payloads
+from ..lifecycle.guest_payloads import empty_payloads, payload_paths
 from ..lifecycle.missing_files import eject_missing_media, missing_files
 from ..lifecycle.plan_context import PlanContext
 from ..lifecycle.state import config_of
+from ..lifecycle.volume_names import generated_for
 from .changes import ForgetEntries, RestoreVm, RestoreVolumes
 from .files import RestoredFiles
 from .state import Entry
@@ -148,7 +149,7 @@ def _plan_payloads(host: Hypervisor, entry: Entry, config: Any, files: RestoredF
 
 
 def _conflicts(host: Hypervisor, vm: str, config: Any, files: RestoredFiles) -> Iterator[str]:
-    """Yield what other VMs have taken since the deletion: disks that were kept, and MAC addresses."""
+    """Yield what other VMs have taken since the deletion: kept disks, the name of a seed, and MAC addresses."""
     context = PlanContext(host)
     exclusive = [disk for disk in written_disks(config) if disk.find("shareable") is None]
     kept = [path for path in (path_of(host, disk) for disk in exclusive) if path and not files.is_restored(path)]
@@ -156,6 +157,9 @@ def _conflicts(host: Hypervisor, vm: str, config: Any, files: RestoredFiles) -> 
         users = context.use_of(path, vm, [vm]).users
         if users:
             yield f"its disk {path} is also used by {', '.join(users)}"
+    for path in payload_paths(config):
+        if generated_for(path) in read_metadata(config).get("former_names", ()):
+            yield from (f"{path} now belongs to {user}" for user in context.use_of(path, vm, [vm]).users)
     context.claim(vm, kept)
     for mac in map(mac_of, config.iterfind("devices/interface")):
         owner = context.mac_owner(mac)

@@ -46,9 +46,11 @@ class JournalEntry(Element):
     operation = Text("./@operation")
     volume = Text("./@name")
     # Only for disk moves and migrations: the volume that the disk is copied from, and whether to keep it. For
-    # snapshots, `keep` is false if the volume is not an image of a disk.
+    # snapshots, `keep` is false if the volume is not an image of a disk. For clones, `source` is the VM that is copied.
     source = Text("./@source")
     keep = Boolean("./@keep")
+    # Only for linked clones: the snapshot of the source that the volume is based on.
+    snapshot = Text("./@snapshot")
     # Only for deletions: the ID of the entry in the trash.
     trash = Text("./@trash")
     # Only while the VM is reverted to a snapshot: whether it is started afterwards.
@@ -89,6 +91,17 @@ class Migration(Element):
     snapshot = Text("./@snapshot")
 
 
+class Rename(Element):
+    """A rename in progress. `name` is the new name, until only the power state remains to be restored."""
+
+    name = Text("./@name")
+    power = Text("./@power")
+    # The file with the firmware variables that was named after the VM.
+    variables = Text("./@variables")
+    # Name of the current snapshot, while the snapshots are in the field `snapshots`.
+    snapshot = Text("./@snapshot")
+
+
 class PreviousDisk(Element):
     """The root disk that a rebuild has replaced, and the template ("name:version") that it was created from."""
 
@@ -99,7 +112,7 @@ class PreviousDisk(Element):
 
 
 class SnapshotDefinition(Element):
-    """A snapshot of a VM that is being migrated."""
+    """A snapshot of a VM that is being migrated or renamed."""
 
     tag = _q("snapshot")
     name = Text("./@name")
@@ -167,6 +180,11 @@ class VmMetadata(Element):
     waiting = ElementList(_q("waiting"), PendingChange, "", key=("property",))
     installation = ReplacedGroup(_q("installation"), Installation, "")
     migration = ReplacedGroup(_q("migration"), Migration, "")
+    rename = ReplacedGroup(_q("rename"), Rename, "")
+    # Earlier names of the VM, which its volumes can still have.
+    former_names = TextList(_q("former_names"), _q("name"))
+    # Name of the source of a clone. See _vm/lifecycle/cloned_guest.py.
+    cloned_from = Text(_q("cloned_from"))
     snapshots = ElementList(_q("snapshots"), SnapshotDefinition, "", key=("name",))
     # Only in the definition of a snapshot: an image of it that another tool has overwritten.
     overwritten = Text(_q("overwritten"))

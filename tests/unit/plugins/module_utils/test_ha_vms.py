@@ -10,7 +10,12 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.checks import move_problems, option_problems
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.definition import ClusterVm, read_vms, write_vms
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.definition import (
+    ClusterVm,
+    read_vms,
+    rename_vm,
+    write_vms,
+)
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.plan import UpdateResource
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.state import Status
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
@@ -119,3 +124,16 @@ def test_migration_from_h1_to_h2(
 )
 def test_summaries(before: ClusterVm | None, after: ClusterVm | None, summary: str) -> None:
     assert UpdateResource("a", before, after).summary == summary
+
+
+def test_a_renamed_vm_is_configured_as_if_it_always_had_the_name() -> None:
+    def vms(name: str) -> tuple[ClusterVm, ...]:
+        return replace(A, name=name, prefer=("h1",), held_by="h1"), replace(B, keep_apart=(name,), start_after=(name,))
+
+    configuration, expected = configured(*vms("a")), configured(*vms("z"))
+    for _run in range(2):
+        rename_vm(configuration, "a", "z")
+    assert read_vms(configuration) == read_vms(expected)
+    assert {node.get("id"): node.attrib for node in configuration.find("constraints")} == {
+        node.get("id"): node.attrib for node in expected.find("constraints")
+    }

@@ -72,6 +72,7 @@ class FakePlanContext(PlanContext):
     planned_deletions: Deletions = field(default_factory=Deletions)
     # Paths of the disks that were kept when web01 was deleted, by "pool/name" of the volume.
     kept: dict[str, str] = field(default_factory=dict)
+    former_names: tuple[str, ...] = ()
     fixed_addresses: FixedAddresses = field(default_factory=lambda: FixedAddresses([], []))
 
     def platform(self, domain_type: str, arch: str = "", machine: str = "") -> Platform:
@@ -170,6 +171,9 @@ class FakePlanContext(PlanContext):
 
     def kept_disks(self, vm: str) -> Mapping[str, str]:
         return self.kept
+
+    def former_names_in_trash(self) -> Collection[str]:
+        return self.former_names
 
     def follows_balloon(self, vm: str) -> bool:
         return self.balloon_driver

@@ -70,8 +70,9 @@ def test_disks_of_the_vm_itself_are_kept(current: VmState, params: dict[str, Any
 )
 def test_kept_volumes_are_not_overwritten(current: VmState, disks: list[Any]) -> None:
     context = FakePlanContext(volumes=(*VOLUMES, volume("a")), used_by={"/pool/web01-root.qcow2": ["db01"]})
-    with pytest.raises(ValidationError, match=r"volume 'web01-root\.qcow2' already exists in pool 'default'"):
-        make_plan(current, context, disks=disks)
+    lines = [line["summary"] for line in make_plan(current, context, disks=disks).lines()]
+    assert [line.split()[2] for line in lines if line.startswith("create volume")] == ["web01-root-2.qcow2"]
+    assert not any("web01-root.qcow2" in line for line in lines)
 
 
 class InactivePool(FakePlanContext):
