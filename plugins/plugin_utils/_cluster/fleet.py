@@ -6,13 +6,14 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.purge import check_purge
 from .._vm_pools import pool_vms
 from .macs import mac_usage
+from .origins import Origins, former_names
 from .picture import Cluster, Facts, Host, words_of
 from .plan import Plan, Reader, Step, read_state
 from .recover import plan_records
@@ -51,15 +52,20 @@ def plan_fleet(cluster: Cluster) -> Plan:
     checks = [Step("check"), delete_temporary(cluster.hosts.values(), {})]
     plan, listed = Plan(checks if cluster.check_mode else [Step("converge")]), []
     plan.steps[:0], restored = plan_records(cluster)
+    recorded = {entry["name"] for entries in restored.values() for entry in entries}
     assigned: dict[str, list[dict[str, Any]]] = {}
     for hosts in _groups(cluster):
         settings = hosts[0].settings
         vms = _listed_vms(cluster, settings)
         listed += vms
-        managed, notes = _without_skipped(cluster, _selected(cluster, vms, settings), restored)
-        plan.notes += notes
+        origins = Origins(cluster, vms, settings["defaults"], recorded)
+        selected, unknown = origins.without_unknown(_selected(cluster, vms, settings, origins))
+        managed, notes = _without_skipped(cluster, selected, recorded, origins)
+        plan.notes += [*unknown, *notes]
         closed = [host.name for host in cluster.hosts.values() if host.in_maintenance]
-        schedule, entries = spread(managed, list(cluster.hosts), existing, (), closed), references(managed, settings)
+        pinned = [{**vm, "host": origins.host_for(vm)} for vm in managed]
+        schedule = spread(pinned, list(cluster.hosts), origins.existing(existing), (), closed)
+        entries = references(managed, settings)
         assigned |= {host.name: [entries[str(vm["name"])] for vm in schedule[host.name]] for host in hosts}
     purged = _purged(cluster, listed)
     macs = mac_usage({name: host.vms for name, host in cluster.hosts.items()}, listed)
@@ -109,11 +115,11 @@ def _listed_vms(cluster: Cluster, settings: Facts) -> list[Facts]:
     ]
 
 
-def _selected(cluster: Cluster, vms: Sequence[Facts], settings: Facts) -> Sequence[Facts]:
+def _selected(cluster: Cluster, vms: Sequence[Facts], settings: Facts, origins: Origins) -> Sequence[Facts]:
     """Return the listed VMs that vm_fleet_select selects, by their desired tags and their current host."""
     if not settings["select"]:
         return vms
-    hosts = {vm["name"]: host for host, vm in cluster.vms()}
+    hosts = origins.hosts()
     common = {"fleet": settings["name"], **settings["defaults"]}
     own: list[Located] = [
         (hosts.get(str(vm["name"])) or vm.get("host") or "", {**common, **vm, "listed": vm}) for vm in vms
@@ -127,23 +133,22 @@ def _selected(cluster: Cluster, vms: Sequence[Facts], settings: Facts) -> Sequen
 
 
 def _without_skipped(
-    cluster: Cluster, vms: Sequence[Facts], restored: Mapping[str, Sequence[Facts]]
+    cluster: Cluster, vms: Sequence[Facts], recorded: Collection[str], origins: Origins
 ) -> tuple[list[Facts], list[str]]:
     """Return the VMs that this run can manage, and notes about the others.
 
     A missing VM may be on a silent host. It is only created if `host` names one that has answered, and not with
-    --limit. VMs on hosts in maintenance are not changed, and none are created there. The options of VMs that are
-    `restored` from their records in this run are unknown until the next one.
+    --limit. VMs on hosts in maintenance are not changed, and none are created there. The options of `recorded` VMs,
+    which this run defines from their records, are unknown until the next one.
     """
-    found = {vm["name"]: host for host, vm in cluster.vms()}
+    found = origins.hosts()
     closed = [host.name for host in cluster.hosts.values() if host.in_maintenance]
     managed, unknown, waiting, silent = [], [], [], cluster.silent
-    recorded = {entry["name"] for entries in restored.values() for entry in entries}
     for vm in (vm for vm in vms if str(vm["name"]) not in recorded):
         name = str(vm["name"])
         if name not in found and silent and (cluster.outside or vm.get("host") not in cluster.hosts):
             unknown.append(name)
-        elif found.get(name, vm.get("host")) in closed:
+        elif found.get(name, origins.host_for(vm)) in closed:
             waiting.append(name)
         else:
             managed.append(vm)
@@ -163,7 +168,7 @@ def _purged(cluster: Cluster, listed: Sequence[Facts]) -> dict[str, list[str]]:
 
     Each is deleted by name where it was found, so VMs that are created or moved during the run are not deleted.
     """
-    names = {str(vm["name"]) for vm in listed}
+    names = {str(vm["name"]) for vm in listed} | former_names(listed, cluster.settings["defaults"])
     purged: dict[str, list[str]] = {name: [] for name in cluster.hosts}
     fleets: dict[str, Facts] = {}
     for host in cluster.hosts.values():

@@ -24,6 +24,12 @@ def temporary_copy(host: Host, reference: Facts) -> dict[str, Any]:
     fleet = _surge_fleet(host)
     metadata = {**(options.get("metadata") or {}), "surge_of": fleet}
     changed = {"name": f"{reference['name']}-surge", "fleet": fleet, "metadata": metadata, "state": "running"}
+    if options.get("renamed_from"):
+        changed["renamed_from"] = ""
+    if options.get("clone_of"):
+        # The source of the VM may be gone, or on another host.
+        is_renamed = any(vm["name"] == reference["name"] for vm in host.vms)
+        changed["clone_of"] = reference["name"] if is_renamed else options["renamed_from"]
     return {**reference, "options": {**reference.get("options", {}), **changed, "protected": False}}
 
 
