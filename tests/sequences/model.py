@@ -30,6 +30,32 @@ class Disk:
     files: list = field(default_factory=list)
 
 
+class KeptNames(set):
+    """Names of VMs whose volumes were kept. The volumes of a renamed VM have its former names, so these count too."""
+
+    def __init__(self):
+        super().__init__()
+        self.renames = set()
+
+    def add(self, name):
+        if name not in self:
+            super().add(name)
+            for pair in (pair for pair in self.renames if name in pair):
+                for other in pair:
+                    self.add(other)
+
+    def rename(self, old, new):
+        self.renames.add((old, new))
+        if old in self or new in self:
+            self.difference_update((old, new))
+            self.add(old)
+
+    def reuse(self, name):
+        """Note a new VM. If another one had its name, their volumes in different pools can have the same names."""
+        if any(name in pair for pair in self.renames):
+            self.add(name)
+
+
 @dataclass
 class Snapshot:
     """`content` has the marks and the size of the disks that are part of it. `live` is set if it has the memory."""
@@ -70,6 +96,8 @@ class Vm:
     encrypted_overlays: int = 0
     # It had a snapshot with memory while it was paused.
     has_sent_memory: bool = False
+    # Its disks are based on a snapshot of another VM.
+    is_linked: bool = False
 
     @property
     def active(self):

@@ -8,7 +8,7 @@ import json
 import shlex
 
 from tests.sequences import oracle
-from tests.sequences.model import Disk
+from tests.sequences.model import Disk, KeptNames
 from tests.sequences.on_host.images import SLOTS
 from tests.sequences.oracle import require
 
@@ -80,7 +80,7 @@ class World:
         # Files that may exist although nothing uses them.
         self.tolerated = set()
         # Names of VMs whose volumes were kept, which can take the names of new volumes.
-        self.with_kept_volumes = set()
+        self.with_kept_volumes = KeptNames()
         # Hosts refuse to create a VM that was migrated away from them.
         self.migrated = set()
         # VMs that are never started, and have an image of another VM as their disk: its path and marks by name.

@@ -51,7 +51,8 @@ exec /usr/bin/qemu-img "$@"
 # Calls of libvirt that change something.
 _CHANGES = (
     r".*\.(create|define|undefine|delete|destroy|setMetadata|snapshotCreate|revertTo|restore|managedSave(Remove)?$"
-    r"|block(Commit|Copy|JobAbort|Resize)|resize|(at|de)tachDevice|updateDevice|upload|migrate(ToURI)?3).*"
+    r"|block(Commit|Copy|JobAbort|Resize)|resize|(at|de)tachDevice|updateDevice|upload|migrate(ToURI)?3"
+    r"|rename|backupBegin|abortJob).*"
 )
 
 

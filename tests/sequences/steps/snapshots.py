@@ -20,7 +20,7 @@ def _limit_encrypted_overlays(vm):
     vm.encrypted_overlays += vm.encrypted
 
 
-def _cannot_create(world, vm, external):
+def cannot_create(world, vm, external):
     disks = (vm.live if vm.active else vm.config).values()
     return (
         vm.power == "saved"
@@ -41,7 +41,7 @@ def create_snapshot(world):
     external = next((snapshot.external for snapshot in vm.snapshots.values()), not internal)
     options = {"vm": vm.name, "name": name, "external": external, "memory": memory}
     is_saved = (memory or not external) and vm.may_be_inactive
-    if world.task(vm.host, "kvm_snapshot", options, is_saved or _cannot_create(world, vm, external)):
+    if world.task(vm.host, "kvm_snapshot", options, is_saved or cannot_create(world, vm, external)):
         vm.has_sent_memory |= memory and vm.power == "paused"
         vm.add_snapshot(name, memory or (vm.active and not external), external)
 

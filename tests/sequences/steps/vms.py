@@ -37,6 +37,7 @@ def create_vm(world):
         vm.config["sda"].marks = world.templates.get(vm.template, EMPTY)
         vm.set_power(power)
         world.vms[vm.name] = vm
+        world.with_kept_volumes.reuse(vm.name)
 
 
 @step(0.3)
@@ -115,7 +116,8 @@ def delete_vm(world):
     forget(world, vm, files if not remove_disks or is_lent else ())
     if remove_disks:
         disks = _delete_disks(world, vm)
-        if not days and not is_lent and vm.persistent and not world.is_full:
+        # The source of a linked clone can merge its snapshot from now on.
+        if not days and not is_lent and vm.persistent and not world.is_full and not vm.is_linked:
             world.trash["vm", vm.name] = (vm, disks, dict(world.templates))
 
 
