@@ -55,21 +55,21 @@ def repeat_slowly(vm, path):
     """Let the job of a killed run last until it is aborted. If it has already ended, it is started again."""
     disk = f"<disk name='vda' type='file'><target file='{path}'/><driver type='qcow2'/></disk>"
     domain = vm.domain
-    for _attempt in range(100):
+    for _attempt in range(5):
         with suppress(libvirt.libvirtError):
             domain.backupBegin(f"<domainbackup><disks>{disk}</disks></domainbackup>", None, 1)
         with suppress(libvirt.libvirtError):
             domain.blockJobSetSpeed("vda", 1, libvirt.VIR_DOMAIN_BLOCK_JOB_SPEED_BANDWIDTH_BYTES)
-        time.sleep(2)
-        if domain.jobInfo()[0]:
-            return
+            time.sleep(2)
+            if domain.jobInfo()[0]:
+                return
+    pytest.fail("the job always ends at once")
 
 
 @pytest.mark.parametrize("state", ["present", "absent"])
 def test_copy_that_still_runs(marked, state):
-    marked.ensure(**{**SMALL, "disks": [{"size": "128MiB"}]}, pool=marked.pool)
-    marked.sh("qemu-io", "-c", "write -P 1 0 128M", marked.path())
-    marked.ensure(state="paused")
+    marked.ensure(**{**SMALL, "disks": [{"size": "512GiB", "overcommit": True}]}, pool=marked.pool, state="paused")
+    marked.write(1)
     clone, files = marked.other("-copy"), marked.files()
     marked.modules.kill_after_call(
         marked.host, "kvm_vm", "virDomain.backupBegin", name=clone.name, clone_of=marked.name

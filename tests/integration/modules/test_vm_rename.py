@@ -152,7 +152,7 @@ def test_refusals_change_nothing(marked):
 def test_migration_takes_the_volumes_with_the_former_name(marked):
     marked.ensure(**SMALL, **SEED, pool=marked.pool, state="paused")
     marked.write(1)
-    new, files = marked.other("-new"), marked.files()
+    new, files = marked.other("-moved"), marked.files()
     new.ensure(renamed_from=marked.name, **RESTART)
     with memory_pool(marked.lab, "h2", marked.pool):
         assert_success(new.modules(new.host, "kvm_migrate", name=new.name, destination="h2", encryption="none"))

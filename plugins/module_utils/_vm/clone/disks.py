@@ -28,6 +28,9 @@ from ..snapshot.layers import add_overlay, encryption_of, overlay_source
 from .changes import DiskCopy
 from .images import SourceImage, disks_with_data, needs_qemu, open_disk, read_image
 
+# The tables of a qcow2 image have at most 10 bytes for each cluster of 64 KiB.
+_BYTES_PER_TABLE_BYTE = 6000
+
 
 class CloneDisks:
     """Gives the XML of a clone its own images.
@@ -93,7 +96,8 @@ class CloneDisks:
         is_block = context.disk_kind(pool) == "block"
         # QEMU allocates the zeros that it copies to a raw image.
         is_thick = is_block or (image_format == "raw" and bool(image.open_as))
-        need = MIN_FREE_BYTES + (0 if linked else image.capacity if is_thick else image.allocation)
+        data = image.capacity if is_thick else image.allocation + image.capacity // _BYTES_PER_TABLE_BYTE
+        need = MIN_FREE_BYTES + (0 if linked else data)
 
         def create(name: str) -> tuple[Change, int]:
             names = (target, image.open_as or target, pool, name, image_format, secret)

@@ -76,10 +76,10 @@ def copy_variables(host: Hypervisor, file: str, domain: Any) -> None:
 
 
 def delete_variables(host: Hypervisor, vm: str, file: str) -> None:
-    """Delete the former file with the firmware variables of a VM, unless it is in use."""
+    """Delete the former file with the firmware variables of a VM, unless another VM uses it."""
     folder, name = os.path.split(file)
     with _POOL_LOCK, temporary_pool(host, f"kvmops-state.{vm}", folder) as pool, suppress(ImageInUse):
-        delete_volumes(host, [f"{pool}/{name}"], vm, assume_unused=True)
+        delete_volumes(host, [f"{pool}/{name}"], vm, assume_unused=True, replacing=True)
 
 
 def _read(file: str) -> bytes:
