@@ -143,8 +143,11 @@ class _Copy(_Step):
 
 
 def _convert(host: Hypervisor, disk: DiskCopy, image: SourceImage, path: str) -> None:
+    options = ["-n"]
     # Devices contain old data.
-    options = ["-n", *([] if path.startswith("/dev/") else ["--target-is-zero"])]
+    if not path.startswith("/dev/"):
+        # With -C, the kernel or the file server copies the data. That keeps zeros, of which raw images can be full.
+        options += ["--target-is-zero", *(["-C"] if image.format == "qcow2" else [])]
     try:
         convert_into(host, path, disk.format, image.path, image.format, options, _ENDS_WITH_RUN)
     except KvmError as error:
