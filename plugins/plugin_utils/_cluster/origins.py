@@ -21,6 +21,11 @@ class Origins:
         missing = {
             name: vm for name, vm in self._listed.items() if name not in self._found and vm.get("state") != "absent"
         }
+        self._hosts_by_former_name = {
+            str(vm["renamed_from"]): self._found.get(name)
+            for name, vm in self._listed.items()
+            if vm.get("renamed_from")
+        }
         # Former names and sources, by the name in the list.
         self.renames = {name: str(vm["renamed_from"]) for name, vm in missing.items() if vm.get("renamed_from")}
         self.clones = {
@@ -81,9 +86,14 @@ class Origins:
         )
 
     def host_for(self, vm: Facts) -> str | None:
-        """Return the host on which a missing VM must be created: that of its source, or that in `host`."""
-        source = self.clones.get(str(vm["name"]))
-        return self._found[source] if source else vm.get("host")
+        """Return the host on which a missing VM must be created: that of its source, or that in `host`.
+
+        A VM with the former name of another one follows that, because its volumes only get other names there.
+        """
+        name = str(vm["name"])
+        if name in self.clones:
+            return self._found[self.clones[name]]
+        return vm.get("host") or self._hosts_by_former_name.get(name)
 
 
 def former_names(vms: Sequence[Facts], defaults: Facts) -> set[str]:

@@ -28,6 +28,7 @@ MAINTENANCE = {"states": {"h2": {"maintenance": {"state": "maintenance"}}}}
         ([{"name": "new"}], {"defaults": {"clone_of": "b"}}, {"h2": "new"}, ""),
         ([{"name": "a", "clone_of": "gone"}, {"name": "x", "renamed_from": "b"}], {}, {"h1": "a", "h3": "x"}, ""),
         ([{"name": "new", "clone_of": "gone", "state": "absent"}], {}, {"h3": "new"}, ""),
+        ([{"name": "b", "renamed_from": "first"}, {"name": "first"}], {}, {"h2": "b first"}, ""),
         ([{**CLONE, "host": "h1"}], WITHOUT_H2, {}, "its source 'b' may be on h2"),
         ([{**RENAME, "host": "h1"}], WITHOUT_H2, {}, "its former name 'b' may be on h2"),
         ([{"name": "first"}, {"name": "new", "clone_of": "first"}], {}, {"h3": "first"}, "does not exist yet"),
