@@ -6,9 +6,7 @@
 from __future__ import annotations
 
 import time
-from contextlib import suppress
 
-import libvirt
 import pytest
 
 from tests.integration.support.fixtures import TEMPLATE
@@ -51,31 +49,22 @@ def test_clone(marked, mode):
     assert count > 5
 
 
-def repeat_slowly(vm, path):
-    """Let the job of a killed run last until it is aborted. If it has already ended, it is started again."""
-    disk = f"<disk name='vda' type='file'><target file='{path}'/><driver type='qcow2'/></disk>"
-    domain = vm.domain
-    for _attempt in range(5):
-        with suppress(libvirt.libvirtError):
-            domain.backupBegin(f"<domainbackup><disks>{disk}</disks></domainbackup>", None, 1)
-        with suppress(libvirt.libvirtError):
-            domain.blockJobSetSpeed("vda", 1, libvirt.VIR_DOMAIN_BLOCK_JOB_SPEED_BANDWIDTH_BYTES)
-            time.sleep(2)
-            if domain.jobInfo()[0]:
-                return
-    pytest.fail("the job always ends at once")
-
-
 @pytest.mark.parametrize("state", ["present", "absent"])
 def test_copy_that_still_runs(marked, state):
-    marked.ensure(**{**SMALL, "disks": [{"size": "512GiB", "overcommit": True}]}, pool=marked.pool, state="paused")
+    """QEMU needs some seconds for the empty parts of a large disk. It is halted during check mode."""
+    marked.ensure(**{**SMALL, "disks": [{"size": "1TiB", "overcommit": True}]}, pool=marked.pool, state="paused")
     marked.write(1)
     clone, files = marked.other("-copy"), marked.files()
+    process = marked.sh("cat", f"/run/libvirt/qemu/{marked.name}.pid").strip()
     marked.modules.kill_after_call(
         marked.host, "kvm_vm", "virDomain.backupBegin", name=clone.name, clone_of=marked.name
     )
-    repeat_slowly(marked, f"{marked.directory}/{clone.name}-root.qcow2")
-    assert f"abort the copy of the disks of {marked.name}" in plan(clone.ensure(clone_of=marked.name, state=state))
+    marked.sh("kill", "-STOP", process)
+    try:
+        assert plan(clone.ensure(check=True, state="absent"))[0] == f"abort the copy of the disks of {marked.name}"
+    finally:
+        marked.sh("kill", "-CONT", process)
+    clone.ensure(clone_of=marked.name, state=state)
     assert (marked.domain.jobInfo()[0], marked.read()) == (0, 1)
     assert clone.read() == 1 if state == "present" else marked.files() == files
 
