@@ -1,11 +1,11 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Create VMs with linked and full clones of a template, and copy its image with qemu-img. Runs on a host.
+"""Create VMs with linked and full clones of a template or a VM, and copy its image with qemu-img, on a host.
 
-Input: JSON with the common options for kvm_fleet, the image, the path of the copy, and the number of turns. Output:
-JSON with lists of durations in seconds. Each VM is deleted before the next one is created, and all data is written to
-disk before each measurement.
+Input: JSON with the common options for kvm_fleet, the image, the path of the copy, the number of turns, and the
+modes of cloning, of which the first is full. Output: JSON with lists of durations in seconds. Each VM is deleted before
+the next one is created, and all data is written to disk before each measurement.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ import time
 from typing import Any, Callable
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.clone.resource import with_clones
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import converge_vms, fleet_specs
 
 VM = "bench-clone"
@@ -33,7 +34,7 @@ def converge(host: Hypervisor, defaults: dict[str, Any], **options: Any) -> None
     """Create or delete the VM."""
     common = {"fleet": None, "purge": False, "parallel": 1, "assume_present": None}
     specs = fleet_specs({**common, "vms": [{"name": VM}], "defaults": {**defaults, **options}})
-    for outcome in converge_vms(host, specs, dry_run=False):
+    for outcome in converge_vms(host, with_clones(host, specs), dry_run=False):
         if outcome.error:
             raise outcome.error
 
@@ -51,6 +52,7 @@ def clone(defaults: dict[str, Any], mode: str) -> float:
     with connect("qemu:///system", run) as host:
         duration = seconds(lambda: converge(host, defaults, clone=mode))
     with connect("qemu:///system", run) as host:
+        host.trash_days = 0
         converge(host, defaults, state="absent", remove_disks=True)
     return duration
 
@@ -67,12 +69,12 @@ def main() -> None:
     """Read the parameters, and print the results."""
     params = json.load(sys.stdin)
     # The first VM also imports modules, which test_compare.py measures.
-    clone(params["defaults"], "linked")
-    durations: dict[str, list[float]] = {"alone": [], "full": [], "linked": []}
+    clone(params["defaults"], params["modes"][-1])
+    durations: dict[str, list[float]] = {method: [] for method in ("alone", *params["modes"])}
     for turn in range(params["turns"]):
         # The second writer is slowed down by pending writes of the first.
         order = ("alone", "full") if turn % 2 else ("full", "alone")
-        for method in (*order, "linked"):
+        for method in (*order, *params["modes"][1:]):
             duration = (
                 copy(params["image"], params["target"]) if method == "alone" else clone(params["defaults"], method)
             )

@@ -67,7 +67,9 @@ def test_import_and_clone(lab: Lab, image_url: str, pools: str, table: Table) ->
     seconds = seconds_of(lambda: template(pools, url=image_url, checksum=checksum))
     table.add(f"kvm_template: {SIZE // 2**30} GiB from a URL on {len(HOSTS)} hosts, each into its own pool", seconds)
 
-    times = clone_times(lab)
+    image = lab.libvirt(SERVER).storagePoolLookupByName(POOL).storageVolLookupByName(f"{TEMPLATE}+1.template.qcow2")
+    defaults = {"template": TEMPLATE, "pool": POOL, "memory": "32MiB", "cloud_init": {"enabled": False}}
+    times = clone_times(lab, defaults, image.path(), "full", "linked")
     # Use the fastest run of each method, because other processes may also use the disk.
     copy, full, linked = (min(times[method]) for method in ("alone", "full", "linked"))
     table.add("a VM with a linked clone of it, on its host", linked, f"{linked:.3f} s (target 0.2)")
@@ -76,11 +78,9 @@ def test_import_and_clone(lab: Lab, image_url: str, pools: str, table: Table) ->
     template(pools, state="absent")
 
 
-def clone_times(lab: Lab) -> dict[str, list[float]]:
+def clone_times(lab: Lab, defaults: dict[str, Any], image: str, *modes: str) -> dict[str, list[float]]:
     """Return the durations of clones and copies on the host in seconds. They run in turns."""
-    image = lab.libvirt(SERVER).storagePoolLookupByName(POOL).storageVolLookupByName(f"{TEMPLATE}+1.template.qcow2")
-    defaults = {"template": TEMPLATE, "pool": POOL, "memory": "32MiB", "cloud_init": {"enabled": False}}
-    params = {"defaults": defaults, "image": image.path(), "target": COPY, "turns": RUNS}
+    params = {"defaults": defaults, "image": image, "target": COPY, "turns": RUNS, "modes": modes}
     run(lab, SERVER, "mkdir", "-p", CODE_DIR)
     run(lab, SERVER, "tar", "-xzf", "-", "-C", CODE_DIR, stdin=code_archive())
     script = (HERE / "clone_work.py").read_text(encoding="utf-8")
