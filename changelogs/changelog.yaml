@@ -26,12 +26,20 @@ releases:
         unless a VM of the host has it as a disk.
       - 'Since d43bea4, guests without a known address have the ``ansible_host`` ``address-unknown.invalid``.
         If DNS knows them, set ``ansible_host: kvm_name`` in ``compose``.'
+      - Since 54f2657, ``inventories/single_host`` installs packages and starts a VM.
+        Your copies of it are not affected.
+      - Since 54f2657, new disks pass discards, and bypass the page cache on shared and
+        block storage. New VMs from a template of Windows 11 get UEFI and a TPM, unless
+        you set ``firmware`` and ``tpm``.
       deprecated_features:
       - Sizes without a unit, and some names of d43bea4, are deprecated. They work
         until 2.0.0, and the warning names the replacement.
       major_changes:
       - Automation - use the guests as an inventory, also with ``become``, and run
         the playbooks as job templates in AWX.
+      - Everyday work - open consoles in the browser, use the guest agent, clone, rename,
+        protect, and reset VMs, adopt existing ones, and run hooks. Ask ``kvm_placement``
+        where VMs would run.
       - Failures - restart VMs with Pacemaker and fencing, rehearse failovers, and
         recover the VMs of a lost host.
       - Hosts - install and tune them, exchange keys and certificates, and evacuate

@@ -21,7 +21,7 @@ GATE = "module_utils/_storage/usage/gate.py"
 METHODS = frozenset(
     {
         *("delete", "wipe", "wipePattern", "resize", "upload", "createXMLFrom", "build", "undefine", "undefineFlags"),
-        *("blockResize", "blockCopy", "blockCommit", "blockPull"),
+        *("blockResize", "blockCopy", "blockCommit", "blockPull", "backupBegin"),
         *("unlink", "rename", "truncate", "write_bytes", "write_text"),
     }
 )
@@ -53,6 +53,7 @@ ALLOWED: dict[str, set[str]] = {
         "action/kvm_console.py:_write write_bytes",
         "plugin_utils/_atomic_download.py:commit os.replace",
     },
+    "the name of a VM": {"module_utils/_vm/lifecycle/rename_changes.py:apply rename"},
     "configuration of the host": {
         "module_utils/_host/setup/kernel.py:apply open",
         "module_utils/_system/files.py:apply os.replace",
@@ -85,6 +86,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_vm/snapshot/changes.py:_delete delete",
     },
     "volumes that this run has created, uploads that the gate has checked, and growth": {
+        "module_utils/_storage/usage/new_volumes.py:back_up_into backupBegin",
         "module_utils/_storage/usage/new_volumes.py:convert_into qemu-img convert",
         "module_utils/_storage/usage/new_volumes.py:copy_to_host upload",
         "module_utils/_storage/usage/new_volumes.py:create_volume createXMLFrom",
@@ -109,6 +111,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_vm/snapshot/state_archive.py:write_state open",
     },
     "definitions of pools, networks, filters, and snapshots, without data": {
+        "module_utils/_vm/lifecycle/rename_changes.py:_rename_snapshots delete",
         "module_utils/_vm/migration/record.py:write_record delete",
         "module_utils/_libvirt/changes.py:apply undefine",
         "module_utils/_network/virtual/changes.py:apply undefine",

@@ -176,7 +176,7 @@ def test_vms_are_restarted_in_batches(values, batches):
 def test_temporary_vms_are_copies_of_the_first_restarted_vms():
     specs = [{"name": "a", "memory": "1GiB"}, *listed("b", 7)]
     plan = rollout(specs, RESTARTS, batch_size="1", surge=1, name="ours")
-    marked = {"fleet": "ours-surge", "metadata": {"surge_of": "ours-surge"}}
+    marked = {"fleet": "ours-surge", "metadata": {"surge_of": "ours-surge"}, "protected": False}
     (copy,) = plan.parts["h1"]["surge"]
     assert resolve(copy, specs, []) == {"name": "a-surge", "state": "running", "memory": "1GiB", **marked}
     assert [steps_of(plan)[0], steps_of(plan)[-1]] == ["create_temporary:h1", "delete_temporary:h1"]
