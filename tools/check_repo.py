@@ -69,10 +69,10 @@ def constant(source: str, name: str) -> str:
     return ""
 
 
-def modules(root: Path) -> dict[str, Path]:
-    """Return the files of all public modules that run on hosts, by name."""
+def modules(root: Path, excluded: Iterable[str] = ON_CONTROL_NODE) -> dict[str, Path]:
+    """Return the files of the public modules by name, by default of those that run on hosts."""
     files = sorted(root.glob("plugins/modules/[!_]*.py"))
-    return {file.stem: file for file in files if file.stem not in ON_CONTROL_NODE}
+    return {file.stem: file for file in files if file.stem not in excluded}
 
 
 def action_group_problems(root: Path) -> Iterator[str]:
@@ -106,7 +106,7 @@ def readme_problems(root: Path) -> Iterator[str]:
     """Yield modules that are not in a table of the README."""
     text = (root / "README.md").read_text(encoding="utf-8")
     rows = [line for line in text.splitlines() if line.startswith("|")]
-    missing = [name for name in (*modules(root), *ON_CONTROL_NODE) if not any(f"`{name}`" in row for row in rows)]
+    missing = [name for name in modules(root, ()) if not any(f"`{name}`" in row for row in rows)]
     yield from (f"README.md: {name} is not in a table" for name in missing)
 
 
