@@ -17,6 +17,8 @@ from tools.releases import REQUIRED, Name, export, public_names, releases, store
 MOVED_DEFAULTS = {("module", "kvm_migrate", "option", "timeout:=600")}
 # The default has {user} instead. That is root without become, and if the login with become fails.
 MOVED_DEFAULTS |= {("inventory", "kvm", "option", "uri_template:=qemu+ssh://root@{host}/system")}
+# The default is the same for templates. It is not in the argument spec, because clone_of makes full clones.
+MOVED_DEFAULTS |= {("module", "kvm_vm", "option", "clone:=linked")}
 # This variable is ignored, so its default has no effect.
 IGNORED_DEFAULTS = {("variable", "storage_max_clock_skew:=1")}
 
