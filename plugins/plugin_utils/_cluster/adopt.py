@@ -86,6 +86,8 @@ def plan_adoption(cluster: Cluster) -> Plan:
     kept = {name: file for name, file in files.items() if name not in cluster.hosts or (file.is_edited and not force)}
     lists = {name: file.vm_names(group, name) for name, file in kept.items()}
     owners = {vm: name for name, vms in lists.items() for vm in vms or ()}
+    guests = _guests_of_kept_hosts(cluster, files, kept)
+    owners = {**{vm["name"]: name for name, vms in guests.items() for vm in vms}, **owners}
     copies = Counter(vm["name"] for _host, vm in cluster.vms())
     plan = Plan(parts={name: {"files": []} for name in cluster.hosts}, notes=_notes(cluster, files, copies))
     errors: dict[str, str] = {}
@@ -103,7 +105,8 @@ def plan_adoption(cluster: Cluster) -> Plan:
             plan.changes.append((host, f"{'create' if file.text is None else 'update'} {file.path}"))
 
     for name, host in cluster.hosts.items():
-        vms = [vm for vm in host.facts["vms"] if copies[vm["name"]] == 1 and owners.get(vm["name"], name) == name]
+        found = [*host.facts["vms"], *guests.get(name, ())]
+        vms = [vm for vm in found if copies[vm["name"]] == 1 and owners.get(vm["name"], name) == name]
         write(name, files[name], host_text(group, name, _variables(host), vms))
     joined = [name for name in cluster.members if name not in kept or lists[name] is not None]
     if cluster.first.facts["has_list"]:
@@ -120,6 +123,13 @@ def plan_adoption(cluster: Cluster) -> Plan:
         Step("fail", errors, messages=errors, message=""),
     ]
     return plan
+
+
+def _guests_of_kept_hosts(cluster: Cluster, files: Mapping[str, File], kept: Collection[str]) -> dict[str, list[Entry]]:
+    """Return the VMs that have moved to a host whose file is kept, by the host whose file has them. They stay in it."""
+    moved = {vm["name"]: vm for name in kept if name in cluster.hosts for vm in cluster.hosts[name].facts["vms"]}
+    lists = {name: files[name].vm_names(cluster.settings["cluster"], name) for name in files if moved and name not in kept}
+    return {name: [moved[vm] for vm in sorted(moved.keys() & (vms or ()))] for name, vms in lists.items()}
 
 
 def _directory(dest: str) -> Path:

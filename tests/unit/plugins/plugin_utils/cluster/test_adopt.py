@@ -135,6 +135,13 @@ def test_edited_file_is_kept_and_keeps_its_vms(tmp_path):
     assert [plan.parts[host]["files"][0]["backup"] for host in moved] == [True, False]
 
 
+def test_vm_that_moves_to_a_host_with_an_edited_file_stays_listed(tmp_path):
+    adopt(tmp_path, {"h1": ["a"], "h2": []})
+    edit(tmp_path / "h2.yml")
+    written, plan = adopt(tmp_path, {"h1": [], "h2": ["a"]})
+    assert (written, plan.steps[-1]["hosts"], listed(tmp_path, "h1")) == ([], [], {"a"})
+
+
 def test_dead_host_stays_in_the_inventory(tmp_path):
     adopt(tmp_path, {"h1": ["a"], "h2": ["b"]})
     written, plan = adopt(tmp_path, {"h1": ["a"]}, adopt_force=True)
