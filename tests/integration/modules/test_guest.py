@@ -148,6 +148,7 @@ def test_freeze(guest: Vm) -> None:
     assert "is frozen" in run(guest, command=["true"])["msg"]
     info = guest.modules(guest.host, "kvm_vm_info", names=[guest.name], guest=True)
     assert info["status"][guest.name]["guest"]["agent"] == "frozen"
+    assert "thaw it first" in guest.modules(guest.host, "kvm_snapshot", vm=guest.name, name="a", memory=True)["msg"]
     assert idempotent(guest, fsfreeze="thawed") == ["thaw the file systems"]
     assert (is_frozen(guest), units()) == (False, "")
 

@@ -247,6 +247,10 @@ class SnapshotPlanner:
             raise ValidationError(f"VM '{spec.vm}' is not running, so it has no memory to save; remove 'memory'.")
         if (spec.memory or not spec.external) and has_inactive_images(self._vm.domain):
             raise ValidationError(f"VM '{spec.vm}' {PAUSED_SINCE_SAVE}.")
+        if (spec.memory or not spec.external) and state.active and is_frozen(self._host, self._vm.domain):
+            raise ValidationError(
+                f"VM '{spec.vm}' is frozen, and would be so again after a revert to its memory; thaw it first."
+            )
         if self._vm.domain.listAllCheckpoints():
             raise ValidationError(
                 f"VM '{spec.vm}' has checkpoints of incremental backups, which a snapshot would make useless; delete "
