@@ -30,6 +30,10 @@ class ConflictError(KvmError):
     """Another run changed the same object. Read its state again."""
 
 
+class PartlyAppliedError(KvmError):
+    """A change has failed after it has modified its object."""
+
+
 class WaitTimeoutError(KvmError):
     """An operation did not complete in time. The task can be run again."""
 

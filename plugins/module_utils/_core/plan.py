@@ -20,7 +20,7 @@ from itertools import groupby
 from typing import Any, Callable, Generic, TypeVar
 
 from .dataclass import dataclass
-from .errors import KvmError, ValidationError
+from .errors import KvmError, PartlyAppliedError, ValidationError
 from .hypervisor import Hypervisor, libvirt_errors
 from .names import check_unique
 
@@ -169,7 +169,7 @@ class Outcome:
     @property
     def changed(self) -> bool:
         """Return True if changes were applied, or would be in check mode. A failed plan may have applied some."""
-        return bool(self.plan.done if self.error else self.plan.changes)
+        return isinstance(self.error, PartlyAppliedError) or bool(self.plan.done if self.error else self.plan.changes)
 
 
 Spec = TypeVar("Spec")

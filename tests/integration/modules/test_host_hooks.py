@@ -46,6 +46,16 @@ def guest(vm: Vm) -> Iterator[Vm]:
         vm.lab.exec(each.host, "rm", "-f", LOG, FOREIGN)
 
 
+def test_revert_whose_start_is_refused_is_a_change(guest):
+    guest.ensure(disks=[{"size": "1MiB"}], state="running")
+    snapshot = {"vm": guest.name, "name": "first"}
+    assert_success(guest.modules(guest.host, "kvm_snapshot", **snapshot))
+    install(guest, [hook("embargo", ["before_start"], "exit 1")])
+    result = guest.modules(guest.host, "kvm_snapshot", **snapshot, state="reverted")
+    assert (result["failed"], result["changed"], guest.domain.isActive()) == (True, True, 0)
+    assert "has the disks of snapshot 'first', but did not start" in result["msg"]
+
+
 def test_start_stop_and_removal(guest: Vm) -> None:
     script = f'#!/bin/sh\n[ "$2" != started ] || echo foreign >> {LOG}\n'
     guest.lab.exec(guest.host, "install", "-D", "/dev/stdin", FOREIGN, stdin=script)

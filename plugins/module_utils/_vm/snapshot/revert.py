@@ -16,7 +16,7 @@ from functools import partial
 from typing import Any
 
 from ..._core.dataclass import dataclass
-from ..._core.errors import KvmError
+from ..._core.errors import KvmError, PartlyAppliedError
 from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import libvirt
 from ..._core.plan import Change
@@ -86,16 +86,15 @@ class RevertSnapshot(Change):
         state = [self.state] if self.state else []
         listed = [*(overlay.volume for overlay in self.overlays), *state, *self.volumes]
         update_journal(domain, added=listed, files=[*self.files, *state], running=self.start)
-        problem = f"VM '{self.vm}' was not reverted"
+        problem, snapshot = f"VM '{self.vm}' was not reverted", None
         try:
             snapshot = self._revert(host, domain)
             problem = f"VM '{self.vm}' has the disks of snapshot '{self.name}', but did not start"
             self._start(host, domain, snapshot)
         except (KvmError, libvirt.libvirtError) as error:
             CleanUpImages(self.vm, reason=self.reason).apply(host)
-            if isinstance(error, KvmError):
-                raise
-            raise from_libvirt_error(error, problem) from error
+            failure = error if isinstance(error, KvmError) else from_libvirt_error(error, problem)
+            raise (type(failure) if snapshot is None else PartlyAppliedError)(str(failure)) from error
 
     def _revert(self, host: Hypervisor, domain: Any) -> Snapshot:
         snapshot = Snapshot(self.name, parse_xml(domain.snapshotLookupByName(self.name).getXMLDesc(_SECURE)))
