@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -37,6 +38,8 @@ _EVENTS = {
 # Since this version, libvirt passes the reason why a VM has stopped.
 _REASONS = "10.5"
 _MAX_SECONDS = 3600
+# The search path of services.
+_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,63}")
 _RUN = r"""#!/bin/sh
 # Managed by kvmops.datacenter, format 1. Changes are overwritten.
@@ -82,10 +85,10 @@ def _problems(hook: Mapping[str, Any]) -> Iterator[str]:
     if not 1 <= hook["timeout"] <= _MAX_SECONDS:
         yield f"timeout {hook['timeout']} is out of range; set 1 to {_MAX_SECONDS} seconds."
     # A script that cannot run would keep all VMs from starting.
-    interpreter = re.match(r"#![ \t]*(/\S+)", _text(hook))
+    interpreter = re.match(r"#![ \t]*(?:/\S*/env[ \t]+(?:-S[ \t]+)?(?=\w)|(?=/))(\S+)", _text(hook))
     if not interpreter:
         yield "script does not begin with #! and the path of an interpreter; set the text of a script, not its path."
-    elif not (os.path.isfile(interpreter[1]) and os.access(interpreter[1], os.X_OK)):
+    elif not shutil.which(interpreter[1], path=_PATH):
         yield f"the interpreter {interpreter[1]} does not exist on this host; install it, or correct the first line."
 
 

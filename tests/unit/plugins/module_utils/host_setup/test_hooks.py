@@ -22,6 +22,7 @@ HOOK = {"name": "a", "events": ["after_stop"], "script": "#!/bin/sh\ntoken=hunte
         ({"events": []}, "events is empty"),
         ({"timeout": 0}, "timeout 0 is out of range"),
         ({"script": "/usr/local/bin/hunter2"}, "does not begin with #!"),
+        ({"script": "#!/usr/bin/env missing\nhunter2"}, "the interpreter missing does not exist"),
         ({"script": "#!/missing/ruby\nhunter2"}, "the interpreter /missing/ruby does not exist"),
     ],
 )
