@@ -23,7 +23,8 @@ _WINDOWS_PATH = r"[A-Za-z]:[\\/]|\\\\"
 
 def guest_options() -> dict[str, Any]:
     """Return the argument spec for what is done in a guest."""
-    user, keys = {"type": "str", "required": True}, {"type": "list", "elements": "str", "default": []}
+    # A private key that is passed by mistake must not be logged.
+    user, keys = {"type": "str", "required": True}, {"type": "list", "elements": "str", "default": [], "no_log": True}
     password = {"user": user, **{name: {"type": "str", "no_log": True} for name in ("password", "password_hash")}}
     return {
         "command": {"type": "list", "elements": "str", "no_log": True},
@@ -114,6 +115,8 @@ def _command(params: Mapping[str, Any]) -> Command | None:
         return None
     if not words or not words[0] or any(word is None or "\0" in word for word in words):
         raise ValidationError("command is empty, or contains a null; list a program and its arguments.")
+    if len(words) == 1 and " " in words[0] and any(words[0].count(quote) % 2 for quote in "'\""):
+        raise ValidationError("command has a quote that is not closed; close it, or write the command as a list.")
     if creates is not None and ("\0" in creates or not re.match(f"/|{_WINDOWS_PATH}", creates)):
         raise ValidationError(f"creates {creates[:60]!r} is not an absolute path; use one such as /etc/motd.")
     return Command(tuple(words), params["stdin"], creates)

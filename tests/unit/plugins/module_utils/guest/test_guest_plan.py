@@ -33,6 +33,7 @@ def spec(**options):
     [
         ({"name": None}, "needs either name or names"),
         ({"names": ["b"]}, "needs either name or names"),
+        ({"command": [f"login it's-{SECRET}"]}, "a quote that is not closed"),
         ({"command": []}, "command is empty"),
         ({"command": ["a", f"{SECRET}\0"]}, "contains a null"),
         ({"stdin": SECRET}, "stdin has no effect without command"),
