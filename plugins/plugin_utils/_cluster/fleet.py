@@ -15,7 +15,7 @@ from .._vm_pools import pool_vms
 from .macs import mac_usage
 from .origins import Origins, former_names
 from .picture import Cluster, Facts, Host, words_of
-from .plan import Plan, Reader, Step, read_state
+from .plan import Plan, Reader, Step, read_state, refuse
 from .recover import plan_records
 from .references import references
 from .selection import Located, Selector
@@ -67,6 +67,7 @@ def plan_fleet(cluster: Cluster) -> Plan:
         schedule = spread(pinned, list(cluster.hosts), origins.existing(existing), (), closed)
         entries = references(managed, settings)
         assigned |= {host.name: [entries[str(vm["name"])] for vm in schedule[host.name]] for host in hosts}
+    refuse(_taken_uuids(cluster, listed))
     purged = _purged(cluster, listed)
     macs = mac_usage({name: host.vms for name, host in cluster.hosts.items()}, listed)
     plan.notes += macs["collisions"]
@@ -86,6 +87,17 @@ def plan_fleet(cluster: Cluster) -> Plan:
     # The hosts of a play get the same result of the planner, but each cluster has its own placement.
     plan.steps[:0] = [Step("placement", placement=placement)] if cluster.others else []
     return plan
+
+
+def _taken_uuids(cluster: Cluster, listed: Sequence[Facts]) -> Iterator[str]:
+    """Yield a problem for each missing VM whose UUID exists under another name, as after virsh domrename."""
+    deleted = {str(vm["name"]) for vm in listed if vm.get("state") == "absent"}
+    holders = {vm.get("uuid"): (host, vm["name"]) for host, vm in cluster.vms() if vm["name"] not in deleted}
+    known = deleted | {vm["name"] for _host, vm in cluster.vms()}
+    for vm in listed:
+        host, name = holders.get(str(vm.get("uuid")).lower(), ("", ""))
+        if name and str(vm["name"]) not in known and str(vm.get("renamed_from")) != name:
+            yield f"VM '{vm['name']}': its UUID belongs to '{name}' on {host}; use that name, or set renamed_from to it."
 
 
 def in_batches(host: Host) -> bool:

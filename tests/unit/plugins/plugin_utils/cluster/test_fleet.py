@@ -173,6 +173,15 @@ def test_vms_are_restarted_in_batches(values, batches):
     assert list(map(" ".join, names)) == batches
 
 
+def test_vm_that_another_program_has_renamed_is_not_created_again():
+    picture = cluster("vm_fleet", {"h1": [vm("new", uuid="ab12")], "h2": []})
+    picture.settings["vms"] = [{"name": "old", "uuid": "AB12"}]
+    with pytest.raises(ValidationError, match="its UUID belongs to 'new' on h1"):
+        plan_fleet(picture)
+    picture.settings["vms"][0]["renamed_from"] = "new"
+    assert placement(plan_fleet(picture)) == {"h1": "old", "h2": ""}
+
+
 def test_temporary_vms_are_copies_of_the_first_restarted_vms():
     specs = [{"name": "a", "memory": "1GiB"}, *listed("b", 7)]
     plan = rollout(specs, RESTARTS, batch_size="1", surge=1, name="ours")
