@@ -128,7 +128,9 @@ def plan_adoption(cluster: Cluster) -> Plan:
 def _guests_of_kept_hosts(cluster: Cluster, files: Mapping[str, File], kept: Collection[str]) -> dict[str, list[Entry]]:
     """Return the VMs that have moved to a host whose file is kept, by the host whose file has them. They stay in it."""
     moved = {vm["name"]: vm for name in kept if name in cluster.hosts for vm in cluster.hosts[name].facts["vms"]}
-    lists = {name: files[name].vm_names(cluster.settings["cluster"], name) for name in files if moved and name not in kept}
+    lists = {
+        name: files[name].vm_names(cluster.settings["cluster"], name) for name in files if moved and name not in kept
+    }
     return {name: [moved[vm] for vm in sorted(moved.keys() & (vms or ()))] for name, vms in lists.items()}
 
 

@@ -97,7 +97,7 @@ def _taken_uuids(cluster: Cluster, listed: Sequence[Facts]) -> Iterator[str]:
     for vm in listed:
         host, name = holders.get(str(vm.get("uuid")).lower(), ("", ""))
         if name and str(vm["name"]) not in known and str(vm.get("renamed_from")) != name:
-            yield f"VM '{vm['name']}': its UUID belongs to '{name}' on {host}; use that name, or set renamed_from to it."
+            yield f"VM '{vm['name']}': its UUID belongs to '{name}' on {host}; use that name, or set renamed_from."
 
 
 def in_batches(host: Host) -> bool:

@@ -9,7 +9,6 @@ fails at the start of the daemon. It therefore calls only one hook of ours, whic
 
 from __future__ import annotations
 
-import os
 import re
 import shutil
 from collections.abc import Iterator, Mapping, Sequence
