@@ -48,6 +48,13 @@ def is_version_2(vm: Vm) -> bool:
     return "Pattern verification failed" not in vm.lab.exec(vm.host, *command, check=False)
 
 
+def test_clone_of_a_vm_is_not_rebuilt(vm):
+    vm.ensure(template="web:1", **OPTIONS)
+    options = {"vms": [{"name": f"{vm.name}2", "clone_of": vm.name}], "defaults": {"template": "web:2", **OPTIONS}}
+    assert plan(vm.modules(vm.host, "kvm_fleet", **options)) != []
+    assert plan(vm.modules(vm.host, "kvm_fleet", **options)) == []
+
+
 def test_vm_is_rebuilt_and_returns_to_its_previous_disk(vm: Vm) -> None:
     disks = [{"name": "root", "size": "16MiB"}, {"name": "data", "size": "1MiB"}]
     vm.ensure_idempotent(template="web:1", disks=disks, state="paused", **OPTIONS)

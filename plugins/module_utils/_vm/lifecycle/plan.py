@@ -170,7 +170,11 @@ def _plan_creation(
 
 
 def _with_origin(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> tuple[VmSpec, VmState]:
-    """Return the specification and the state of an existing VM that has no template, or a renamed one."""
+    """Return the specification and the state of an existing VM that has no template, or a renamed one.
+
+    The root disk of a clone is that of its source, so no template may replace it.
+    """
+    spec = replace(spec, template=None) if spec.clone_of else spec
     if spec.inherited:
         from .adopted import without_creation_defaults
 
@@ -320,7 +324,7 @@ def _warn_no_boot_device(spec: VmSpec) -> list[str]:
 def _warn_template_mismatch(spec: VmSpec, state: VmState) -> list[str]:
     """Return a warning if an existing VM was not created from the given template, and is not rebuilt from it."""
     current = state.record.get("template")
-    if not spec.template or spec.clone_of or spec.template.partition(":")[0] == current:
+    if not spec.template or spec.template.partition(":")[0] == current:
         return []
     origin = f"was created from template {current}" if current else "was not created from a template"
     return [f"it {origin}; template '{spec.template}' is ignored, because it is only used at creation."]
