@@ -33,6 +33,8 @@ def test_protection_lasts_until_the_flag_is_removed(vm):
 
     assert_success(vm.modules(vm.host, "kvm_snapshot", vm=vm.name, name="first", state="absent"))
     assert len(plan(vm.ensure_idempotent(protected=False))) == 1
+    for options in ({"state": "absent"}, {"template": "web", **OPTIONS}):
+        assert "is protected" in vm.expect_error(protected=True, **options)
     vm.ensure(template="web", **OPTIONS)
     assert is_version_2(vm)
     assert vm.ensure(state="absent", remove_disks=True)["vm"]["state"] == "absent"

@@ -73,7 +73,8 @@ def plan_delete(spec: VmSpec, state: VmState | None, context: PlanContext, plan:
 
 def _plan_vm(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> Collection[str]:
     """Plan the deletion of an existing VM; return the volumes ("pool/name") of its disks."""
-    state.check_unprotected("deleted")
+    # The defaults of a list also apply to the VMs of a purge, which have no entry that could override them.
+    state.check_unprotected("deleted", bool(spec.record.get("protected")) and "protected" not in spec.inherited)
     generated, files, disks = (
         {_volume_ref(volume): volume for volume in volumes}
         for volumes in (

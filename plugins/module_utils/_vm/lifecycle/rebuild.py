@@ -94,7 +94,7 @@ def plan_rebuild(
     if template is None or template.label == before:
         plan.changes += [] if spec.keep_previous else _delete_previous(spec, state, context, plan)
         return spec, state
-    state.check_unprotected(f"rebuilt from template {template.label}")
+    state.check_unprotected(f"rebuilt from template {template.label}", bool(spec.record.get("protected")))
     if state.active and not may_stop:
         plan.restart_required.append(f"template is {before} and will be {template.label}")
         return spec, state

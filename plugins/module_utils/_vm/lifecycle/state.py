@@ -78,9 +78,9 @@ class VmState:
         """Return the fleet of the VM, or None. The copy of a member is not a member."""
         return None if self.copy_of else self.record.get("fleet")
 
-    def check_unprotected(self, operation: str) -> None:
-        """Raise ValidationError if the VM is protected. `operation` is a participle, such as "deleted"."""
-        if self.record.get("protected"):
+    def check_unprotected(self, operation: str, is_requested: bool = False) -> None:
+        """Raise ValidationError if the VM is protected, or if this `is_requested`. `operation` is a participle."""
+        if is_requested or self.record.get("protected"):
             raise ValidationError(
                 f"VM '{self.name}' is protected, and cannot be {operation}; keep it as it is, or set 'protected: "
                 "false' for it in an earlier run."
