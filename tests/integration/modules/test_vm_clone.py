@@ -45,6 +45,12 @@ def test_clone_and_rename(marked):
     assert marks(renamed) == [1, 2]
 
 
+def test_check_mode_refuses_a_source_that_runs_stateless(vm):
+    vm.ensure(template=TEMPLATE, nics=[], stateless=True, state="paused")
+    result = vm.modules(vm.host, "kvm_vm", check=True, name=f"{vm.name}2", clone_of=vm.name)
+    assert "runs with a transient disk" in result["msg"]
+
+
 @pytest.mark.parametrize("mode", ["full", "linked"])
 @pytest.mark.parametrize("state", ["paused", "stopped"])
 def test_clone_is_independent(marked, mode, state):

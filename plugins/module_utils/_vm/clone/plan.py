@@ -58,7 +58,7 @@ class AssumedClone(Change):
 
 def plan_clone(host: Hypervisor, spec: VmSpec, earlier: VmState | None, context: PlanContext, plan: Plan) -> None:
     """Add the creation of a clone to `plan`. `earlier` is an incomplete VM with its name, which the plan deletes."""
-    source = _read_source(host, spec)
+    source = _read_source(host, spec, context)
     if source is None:
         plan.changes.append(AssumedClone(str(spec.clone_of)))
         return
@@ -79,7 +79,7 @@ def plan_clone(host: Hypervisor, spec: VmSpec, earlier: VmState | None, context:
     plan.changes += _steps(host, source, domain, new, _interrupted_snapshot(earlier, source), context)
 
 
-def _read_source(host: Hypervisor, spec: VmSpec) -> VmState | None:
+def _read_source(host: Hypervisor, spec: VmSpec, context: PlanContext) -> VmState | None:
     """Return the source. Raise ValidationError if it cannot be cloned. In check mode, it can be missing."""
     domain = host.domain(str(spec.clone_of))
     if domain is None:
@@ -92,6 +92,12 @@ def _read_source(host: Hypervisor, spec: VmSpec) -> VmState | None:
     reasons = {
         "is on another machine; run the module there, without a remote 'uri'": not host.is_local,
         "is transient; define it first": not source.persistent,
+        "runs with a transient disk, which libvirt cannot copy; stop it first": source.active
+        and source.live is not None
+        and source.live.xpath("devices/disk/transient"),
+        "has internal snapshots, so it cannot get the external one of a linked clone; set 'clone: full'": (
+            spec.clone == "linked" and not all(snapshot.is_external for snapshot in context.snapshots(source.name))
+        ),
         "is being installed; wait until the installation has ended": source.record.get("installation"),
     }
     for reason in filter(reasons.get, reasons):
