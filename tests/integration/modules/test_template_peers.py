@@ -40,6 +40,13 @@ def template_on_h2(lab: Lab, run_module: RunModule) -> Iterator[RunModule]:
     lab.exec("h2", "rm", "-rf", PATH)
 
 
+def test_copy_of_a_renamed_template_has_the_same_volumes(lab, template, template_on_h2):
+    template(path=f"{IMAGES}/disk.raw")
+    template(name="shop", renamed_from="web")
+    assert template_on_h2(name="shop", peers=[PEER])["template"]["name"] == "shop"
+    assert (files(lab, "h2"), plan(template_on_h2(name="shop", peers=[PEER]))) == (files(lab), [])
+
+
 def test_copy_template_from_peer(lab: Lab, template: RunModule, template_on_h2: RunModule) -> None:
     source = template(path=f"{IMAGES}/disk.raw", os="debian12", defaults={"vcpus": 2})["template"]
     missing_url = f"https://nowhere.invalid/{POOL}.raw"

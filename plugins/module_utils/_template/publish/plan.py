@@ -95,7 +95,7 @@ def _plan_import(
         defaults=spec.defaults or {},
         timeout=spec.timeout,
         workdir=spec.workdir,
-        former=current.orphan.former if current.orphan else (),
+        former=current.orphan.former if current.orphan else spec.former,
     )
     return Plan(spec.label, [change])
 

@@ -12,6 +12,7 @@ from typing import Any
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
+from ..._storage.usage.state import is_assumed
 from ..library.library import Template, check_schema_version, templates_of
 from .changes import DescribeTemplate
 from .spec import TemplateSpec
@@ -64,6 +65,14 @@ def read_named(host: Hypervisor, pool: Any, spec: TemplateSpec) -> TemplateState
             "another version."
         )
     return TemplateState(free=state.free) if occupant else state
+
+
+def with_volumes_of(host: Hypervisor, spec: TemplateSpec, original: Template) -> TemplateSpec:
+    """Return the spec for the copy of a renamed template. A stopped linked clone needs the same path on all hosts."""
+    if not original.former or is_assumed(host, spec.pool):
+        return spec
+    is_taken = read_current(host, template_pool(host, spec.pool), original.stem, original.version).path
+    return spec if is_taken else replace(spec, former=original.former)
 
 
 def plan_other_versions(host: Hypervisor, spec: TemplateSpec, state: TemplateState) -> list[Change]:

@@ -20,7 +20,7 @@ from .changes import DescribeTemplate, ImportTemplate, RemoveTemplate
 from .disk_source import AnySource
 from .iso_source import IsoSource, IsoSpec
 from .plan import is_same_source, plan, with_descriptor_values
-from .rename import plan_other_versions, read_named, with_renames
+from .rename import plan_other_versions, read_named, with_renames, with_volumes_of
 from .shared_import import check_not_importing
 from .spec import TemplateSpec
 from .state import TemplateState, require_writable, template_facts, template_pool, versions_in
@@ -78,7 +78,7 @@ def _plan(host: Hypervisor, spec: TemplateSpec) -> Plan:
     peer_source, warnings = _find_on_peers(host, spec, state)
     source: AnySource | None = peer_source
     if peer_source:
-        spec = with_descriptor_values(spec, peer_source.template)
+        spec = with_volumes_of(host, with_descriptor_values(spec, peer_source.template), peer_source.template)
     elif spec.origin:
         source = inspect_image(host, spec.origin, template_source, spec.timeout, spec.workdir)
     elif isinstance(spec.capture, IsoSpec):

@@ -77,6 +77,8 @@ class TemplateSpec:
     state: str = "present"
     pool: str = "default"
     renamed_from: str | None = None
+    # The earlier names of the template on its peer. Its copy gets volumes with the same names.
+    former: tuple[str, ...] = ()
     # All versions of the template in the list of this task.
     listed: tuple[str | None, ...] = ()
     origin: ImageRef | None = None
