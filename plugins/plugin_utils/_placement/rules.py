@@ -129,7 +129,7 @@ def _contradictions(rules: Sequence[Rule], hosts: Sequence[Host], vms: Sequence[
         first: dict[Vm, Vm] = {}
         for vm in rule.vms:
             if (other := first.setdefault(vm.group[0], vm)) is not vm:
-                together = next(filter(_binds, vm.rules)).name
+                together = "".join(found.name for found in filter(_binds, vm.rules))
                 yield f"'{rule.name}' keeps {other.name} and {vm.name} apart, and '{together}' keeps them together."
         allowed: set[Host] = set()
         for vm in first:

@@ -127,11 +127,14 @@ class Server(socketserver.ThreadingTCPServer):
     """Serves the socket of systemd, with one thread for each connection."""
 
     daemon_threads = True
+    # The base class creates a socket that is not used. The service may only create this kind.
+    address_family = socket.AF_UNIX
     # Settings that the handler of websockify reads.
     file_only, heartbeat, token_plugin, auth_plugin = True, 30, None, None
 
     def __init__(self, listener: socket.socket, tls: ssl.SSLContext, broker: str) -> None:
-        socketserver.BaseServer.__init__(self, listener.getsockname(), Handler)
+        super().__init__(listener.getsockname(), Handler, bind_and_activate=False)
+        self.socket.close()
         self.socket, self._tls, self._broker = listener, tls, broker
         self._attempts, self._connections = Attempts(), Connections()
         self.sessions: dict[str, Session] = {}

@@ -102,7 +102,8 @@ class Agent:
 def field(answer: Any, key: str, kind: type[Value]) -> Value | None:
     """Return a value of a dictionary from a guest, or None if it is missing or has another type."""
     value = answer.get(key) if isinstance(answer, dict) else None
-    return value if type(value) is kind else None
+    # For Python, a boolean is an integer.
+    return value if isinstance(value, kind) and isinstance(value, bool) == (kind is bool) else None
 
 
 def clean(value: str) -> str:
