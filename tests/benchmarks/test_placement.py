@@ -9,6 +9,7 @@ import os
 import statistics
 import time
 import tracemalloc
+from collections import Counter
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
@@ -52,11 +53,11 @@ def used(options, on, host, amount):
 
 
 def is_solvable(model):
+    """Return whether a model has a solution, or None if the solver gives up. Its limit counts steps, not seconds."""
     solver = cp_model.CpSolver()
-    solver.parameters.num_workers = 1
-    status = solver.solve(model)
-    assert status in (cp_model.OPTIMAL, cp_model.INFEASIBLE)
-    return status == cp_model.OPTIMAL
+    solver.parameters.num_workers, solver.parameters.max_deterministic_time = 1, 3
+    solver.parameters.linearization_level = 2
+    return {cp_model.OPTIMAL: True, cp_model.INFEASIBLE: False}.get(solver.solve(model))
 
 
 def has_spread_below(options, points):
@@ -97,19 +98,23 @@ def planned(options):
 
 
 def test_new_vms_against_a_solver(table):
-    found, missed, uneven, start = 0, [], [], time.monotonic()
+    missed, uneven, start = {}, {}, time.monotonic()
     for seed in range(CLUSTERS):
         options = small_cluster(seed)
         placement = planned(options)
         if placement is None:
-            missed += [seed] if is_solvable(model_of(options)[0]) else []
-            continue
-        found += 1
-        assert violations(options, placement) == set()
-        uneven += [seed] if has_spread_below(options, spread(options, placement) - 5) else []
-    summary = f"{found} of {found + len(missed)} solvable; {len(uneven)} more than 5 points above the best spread"
+            missed[seed] = is_solvable(model_of(options)[0])
+        else:
+            assert violations(options, placement) == set()
+            uneven[seed] = has_spread_below(options, spread(options, placement) - 5)
+    misses, excesses = Counter(missed.values()), Counter(uneven.values())
+    summary = (
+        f"{len(uneven)} placed, {misses[True]} missed, {misses[None]} undecided; of those placed, {excesses[True]} are "
+        f"5 points above the best spread, {excesses[None]} undecided"
+    )
     table.add(f"place the VMs of {CLUSTERS} small clusters", time.monotonic() - start, summary)
-    assert (len(missed) <= (found + len(missed)) // 100, uneven) == (True, []), missed
+    assert 99 * (misses[True] + misses[None]) <= len(uneven), [seed for seed in missed if missed[seed] is not False]
+    assert [seed for seed in uneven if uneven[seed] is not False] == []
 
 
 def test_power_saving_against_a_solver(table):
@@ -122,7 +127,7 @@ def test_power_saving_against_a_solver(table):
         if placement is not None and not violations(options, placement):
             checked += 1
             for count in more:
-                more[count] += [seed] if fits_on(options, len(set(placement.values())) - count) else []
+                more[count] += [seed] if fits_on(options, len(set(placement.values())) - count) is not False else []
     summary = f"of {checked}, {len(more[1])} need a host more than the optimum, and {len(more[2])} two more"
     table.add(f"power saving in {CLUSTERS} small clusters", time.monotonic() - start, summary)
     assert (more[2], checked > 0.7 * CLUSTERS) == ([], True)
