@@ -78,9 +78,11 @@ def test_import_and_clone(lab: Lab, image_url: str, pools: str, table: Table) ->
     template(pools, state="absent")
 
 
-def clone_times(lab: Lab, defaults: dict[str, Any], image: str, *modes: str) -> dict[str, list[float]]:
+def clone_times(
+    lab: Lab, defaults: dict[str, Any], image: str, *modes: str, turns: int = RUNS
+) -> dict[str, list[float]]:
     """Return the durations of clones and copies on the host in seconds. They run in turns."""
-    params = {"defaults": defaults, "image": image, "target": COPY, "turns": RUNS, "modes": modes}
+    params = {"defaults": defaults, "image": image, "target": COPY, "turns": turns, "modes": modes}
     run(lab, SERVER, "mkdir", "-p", CODE_DIR)
     run(lab, SERVER, "tar", "-xzf", "-", "-C", CODE_DIR, stdin=code_archive())
     script = (HERE / "clone_work.py").read_text(encoding="utf-8")
