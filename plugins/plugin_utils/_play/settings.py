@@ -98,6 +98,8 @@ class Settings(Mapping[str, Any]):
         raw, source = self._variables.get(name), self._label(name)
         # With ansible-core 2.18, the filter default would drop a whole list because of one undefined variable in it.
         is_mapped = isinstance(raw, str) and raw.startswith(f"{{{{ {source} | default(")
+        # A variable that is only a reference to an undefined one counts as not set.
+        is_mapped = is_mapped and isinstance(self._variables.get(source), (list, dict))
         try:
             templar = self._templar.copy_with_new_env(available_variables=self._variables)
             value = templar.template(raw)
