@@ -175,6 +175,11 @@ def test_undelete(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
         assert lab.domain(FIRST, f"{NAME}-a").UUIDString() == uuid
 
 
+def test_adopt(jobs, domain, tmp_path):
+    jobs.run("adopt", {"kvm_adopt_dest": str(tmp_path / "adopted")}, FIRST)
+    assert domain.UUIDString() in (tmp_path / "adopted" / f"{FIRST}.yml").read_text()
+
+
 def test_console(jobs: Jobs, domain: Any, tmp_path: Path) -> None:
     domain.create()
     jobs.run("console", {"kvm_select": NAME, "kvm_console_valid_for": 60}, FIRST, kvm_console_dest=str(tmp_path))
