@@ -126,6 +126,8 @@ def test_power_saving_against_a_solver(table):
         )
         if placement is not None and not violations(options, placement):
             checked += 1
+            # The model must accept what the planner has found, or its refusals would mean nothing.
+            assert fits_on(options, len(set(placement.values()))) is not False
             for count in more:
                 more[count] += [seed] if fits_on(options, len(set(placement.values())) - count) is not False else []
     summary = f"of {checked}, {len(more[1])} need a host more than the optimum, and {len(more[2])} two more"
