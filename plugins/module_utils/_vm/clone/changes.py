@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Sequence
 from dataclasses import field
 from typing import Any
@@ -19,6 +20,7 @@ from ..._core.wait import wait_for
 from ..._libvirt.domain_status import status_of
 from ..._storage.usage.backing_chains import complete_chains
 from ..._storage.usage.changes import CreateVolume, ResizeVolume, require_volume
+from ..._storage.usage.image_names import mount_of, read_mounts
 from ..._storage.usage.new_volumes import back_up_into, convert_into
 from ..._storage.usage.state import Backing
 from ..._storage.usage.trash_changes import make_room
@@ -35,6 +37,8 @@ from .source import frozen_if_possible, on_source, snapshot_plan
 
 _COPY_SECONDS = 7 * 24 * 3600
 # After a kill, the locks of qemu-img would keep the source from starting, and the next run from cleaning up.
+# These share blocks, or copy on the server. On others, such as ext4, the copy of the kernel is the slower one.
+_OFFLOADING = ("xfs", "btrfs", "zfs", "ocfs2", "nfs4", "ceph", "cifs")
 _ENDS_WITH_RUN = ("setpriv", "--pdeathsig", "KILL")
 
 
@@ -146,8 +150,10 @@ def _convert(host: Hypervisor, disk: DiskCopy, image: SourceImage, path: str) ->
     options = ["-n"]
     # Devices contain old data.
     if not path.startswith("/dev/"):
-        # With -C, the kernel or the file server copies the data. That keeps zeros, of which raw images can be full.
-        options += ["--target-is-zero", *(["-C"] if image.format == "qcow2" else [])]
+        # With -C, the file system or its server copies the data. That keeps zeros, of which raw images can be full.
+        mount = mount_of(os.path.realpath(path), read_mounts())
+        offloads = image.format == "qcow2" and mount is not None and mount.type in _OFFLOADING
+        options += ["--target-is-zero", *(["-C"] if offloads else [])]
     try:
         convert_into(host, path, disk.format, image.path, image.format, options, _ENDS_WITH_RUN)
     except KvmError as error:
