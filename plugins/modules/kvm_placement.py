@@ -314,6 +314,12 @@ options:
         description:
           - Memory that each host keeps for itself.
         type: str
+      overbook:
+        description:
+          - Place a VM that fits nowhere anyway, with a warning. Hard rules, pinning, maintenance, own filters, and
+            O(hosts[].memory_available) still apply.
+        type: bool
+        default: false
       high_utilization:
         description:
           - CPU load in percent above which a host takes no VMs, and gives some away.

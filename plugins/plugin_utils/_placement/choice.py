@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left, insort
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import chain, islice
 from typing import Any, NamedTuple
@@ -16,10 +16,11 @@ from .policy import Policy
 
 # With more hosts than SMALL, the search for a VM ends when SHORTLIST of the best hosts can take it.
 SMALL, SHORTLIST = 32, 8
+Key = tuple[float, float, str]
 
 
 class Score(NamedTuple):
-    """Lower is better. Stopped VMs add no load, so the memory of all VMs decides between equal hosts."""
+    """Lower is better. The memory of all VMs, with the stopped ones, decides between equal hosts."""
 
     penalty: float
     weight: float
@@ -56,6 +57,7 @@ class Choice:
 
     scores: dict[Host, Score] = field(default_factory=dict)
     rejected: dict[str, str] = field(default_factory=dict)
+    is_stopped: bool = False
 
     @property
     def best(self) -> Host | None:
@@ -67,10 +69,11 @@ class Choice:
         if reason := refusal(group, host, policy):
             self.rejected[host.name] = reason
             return
-        weight = sum(policy.rate(host, was_empty).values())
+        self.is_stopped = policy.spreads(group)
+        weight = host.defined if self.is_stopped else sum(policy.rate(host, was_empty).values())
         for name, rate in policy.own_weights.items():
             weight += policy.weights[name] * sum(rate(vm, host) for vm in group)
-        self.scores[host] = Score(penalty_of(group), round(weight, 9), host.memory_defined / host.memory, host.name)
+        self.scores[host] = Score(penalty_of(group), round(weight, 9), host.defined, host.name)
         put(group, None)
 
     def explain(self, host: Host | None, policy: Policy) -> dict[str, Any]:
@@ -89,11 +92,28 @@ class Choice:
         if own.penalty < rival.penalty:
             return f"it keeps soft rules better there than on {rival.name}"
         terms = " + ".join(name if factor == 1 else f"{factor:g} * {name}" for name, factor in policy.weights.items())
+        terms = "the load with stopped VMs" if self.is_stopped else terms
         mine, theirs = (f"{round(score.weight, 1):g}" for score in (own, rival))
         if own.weight < rival.weight:
             return f"{terms} is {mine} there, and would be {theirs} on {rival.name}"
         tie = "its VMs have less of its memory" if own.defined < rival.defined else "its name comes first"
         return f"{terms or 'the score'} is {mine} as on {rival.name}, and {tie}"
+
+
+class Ranking:
+    """Hosts in the order of a key."""
+
+    def __init__(self, hosts: Sequence[Host], key: Callable[[Host], Key]) -> None:
+        self._key, self.keys = key, {host: key(host) for host in hosts}
+        self.order = sorted((key, host) for host, key in self.keys.items())
+
+    def update(self, hosts: Iterable[Host | None]) -> None:
+        """Move hosts whose VMs have changed to their new places."""
+        for host in hosts:
+            if host is not None and host in self.keys:
+                del self.order[bisect_left(self.order, (self.keys[host],))]
+                self.keys[host] = self._key(host)
+                insort(self.order, (self.keys[host], host))
 
 
 class Chooser:
@@ -102,21 +122,18 @@ class Chooser:
     def __init__(self, hosts: Sequence[Host], policy: Policy) -> None:
         self.hosts, self.policy = hosts, policy
         self._is_large = len(hosts) > SMALL and not policy.own_weights
-        self._keys = {host: self._key(host) for host in hosts if self._is_large and host.state == UP}
-        self._ranking = sorted((key, host) for host, key in self._keys.items())
+        ranked = [host for host in hosts if self._is_large and host.state == UP]
+        self._rankings = (Ranking(ranked, self._key), Ranking(ranked, lambda host: (host.defined, 0, host.name)))
 
-    def _key(self, host: Host) -> tuple[float, float, str]:
-        return sum(self.policy.rate(host, not host.vms).values()), host.memory_defined / host.memory, host.name
+    def _key(self, host: Host) -> Key:
+        return sum(self.policy.rate(host, not host.vms).values()), host.defined, host.name
 
     def put(self, group: Group, host: Host | None) -> None:
         """Move a group without checks."""
         changed = {host, *(vm.host for vm in group)}
         put(group, host)
-        for found in changed:
-            if found is not None and found in self._keys:
-                del self._ranking[bisect_left(self._ranking, (self._keys[found],))]
-                self._keys[found] = self._key(found)
-                insort(self._ranking, (self._keys[found], found))
+        for ranking in self._rankings if self._is_large else ():
+            ranking.update(changed)
 
     def choose(self, group: Group) -> Choice:
         """Return the choice for a group that is on no host."""
@@ -138,10 +155,11 @@ class Chooser:
         wanted: set[Host] = set()
         for rule in (rule for vm in group for rule in vm.rules):
             wanted.update(rule.hosts if rule.type == ON_HOSTS else +rule.places if rule.type == TOGETHER else ())
-        first = sorted(wanted & self._keys.keys(), key=self._keys.__getitem__)
+        ranking = self._rankings[self.policy.spreads(group)]
+        first = sorted(wanted & ranking.keys.keys(), key=ranking.keys.__getitem__)
         return (
             host
-            for host in chain(islice(first, SMALL), (host for _key, host in self._ranking))
+            for host in chain(islice(first, SMALL), (host for _key, host in ranking.order))
             if host.memory_used + memory <= host.memory and host.cpu_used + cpu <= limit * host.cpus
             if not pins or host.name in pins
         )

@@ -31,6 +31,11 @@ def maintenance(_vm: Vm, host: Host, _policy: Policy) -> str:
     return "" if host.state == UP else _STATES[host.state]
 
 
+def migration(vm: Vm, host: Host, _policy: Policy) -> str:
+    """Return what the host itself has answered when it was asked to take the VM."""
+    return vm.refusals.get(host.name, "")
+
+
 def pinning(vm: Vm, host: Host, _policy: Policy) -> str:
     if vm.pins and host.name not in vm.pins:
         return f"the VM is pinned to {', '.join(sorted(vm.pins))}"
@@ -106,6 +111,13 @@ def memory(vm: Vm, host: Host, _policy: Policy) -> str:
     return _lack("of memory", vm.memory, (total if host.physical is None else min(total, host.physical)) - used)
 
 
+def free_memory(vm: Vm, host: Host, _policy: Policy) -> str:
+    """Check only the memory that is free now. It takes the place of `memory` if a policy overbooks."""
+    if vm.page_size or host.physical is None:
+        return ""
+    return _lack("of memory", vm.memory, host.physical - host.memory_used + host.pages_used.total())
+
+
 def hugepages(vm: Vm, host: Host, _policy: Policy) -> str:
     if not vm.page_size:
         return ""
@@ -137,7 +149,7 @@ def load(vm: Vm, host: Host, policy: Policy) -> str:
 
 
 # No policy can remove these.
-ALWAYS: dict[str, Filter] = {found.__name__: found for found in (maintenance, pinning, affinity)}
+ALWAYS: dict[str, Filter] = {found.__name__: found for found in (maintenance, migration, pinning, affinity)}
 OPTIONAL: dict[str, Filter] = {
     found.__name__: found for found in (networks, pools, devices, cpu_model, cpus, memory, hugepages, numa, load)
 }

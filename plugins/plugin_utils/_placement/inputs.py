@@ -128,6 +128,7 @@ def _vm(entry: Entry, hosts: dict[str, Host]) -> Vm:
         sorted(entry.get("networks") or ()),
         sorted(entry.get("devices") or ()),
         pins,
+        entry.get("refusals") or {},
     )
     vm.group = (vm,)
     vm.put(vm.origin)

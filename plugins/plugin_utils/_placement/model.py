@@ -60,6 +60,11 @@ class Host:
         return 100 * max((self.memory_used + memory) / self.memory, (self.cpu_used + cpu) / (self.cpus * CPU))
 
     @property
+    def defined(self) -> float:
+        """Return the percentage of the memory that its VMs would have if all were running."""
+        return 100 * self.memory_defined / self.memory
+
+    @property
     def cpu_load(self) -> float:
         return 100 * self.cpu_used / (self.cpus * CPU)
 
@@ -104,6 +109,8 @@ class Vm:
     networks: Sequence[str] = ()
     devices: Sequence[str] = ()
     pins: frozenset[str] = frozenset()
+    # Why hosts cannot take the VM, by their names.
+    refusals: Mapping[str, str] = field(default_factory=dict)
     rules: list[Rule] = field(default_factory=list)
     # The VMs that hard rules keep together with it, and itself.
     group: Sequence[Vm] = ()

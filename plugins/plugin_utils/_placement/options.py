@@ -47,14 +47,14 @@ def _without_unset(value: Any) -> Any:
     return list(map(_without_unset, value)) if isinstance(value, list) else value
 
 
-def validated(arguments: Mapping[str, Any]) -> dict[str, Any]:
+def validated(arguments: Mapping[str, Any], label: str = "kvm_placement") -> dict[str, Any]:
     """Return the options that are set, in their types. Raise ValidationError if one is unknown or invalid."""
     policy = arguments.get("policy")
     arguments = _without_unset({**arguments, "policy": {"name": policy} if isinstance(policy, str) else policy})
     _check_text(arguments, SPEC, "")
     result = ArgumentSpecValidator(SPEC).validate(arguments)
     if result.error_messages:
-        raise ValidationError(f"kvm_placement: {result.error_messages[0].rstrip('.')}.")
+        raise ValidationError(f"{label}: {result.error_messages[0].rstrip('.')}.")
     options: dict[str, Any] = _without_unset(result.validated_parameters)
     return options
 

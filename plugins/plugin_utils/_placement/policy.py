@@ -6,15 +6,15 @@
 from __future__ import annotations
 
 import runpy
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, fields
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, fields, replace
 from math import isfinite
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.units import parse_size
-from .filters import ALWAYS, OPTIONAL, Filter
-from .model import Entry, Host, Vm
+from .filters import ALWAYS, OPTIONAL, Filter, free_memory
+from .model import Entry, Group, Host, Vm
 
 EVEN, EVEN_COUNT, POWER_SAVING, NONE = "evenly_distributed", "vm_evenly_distributed", "power_saving", "none"
 # Weights rate a host that has got a VM. Lower is better.
@@ -33,6 +33,7 @@ _POLICIES: dict[str, dict[str, float]] = {
     POWER_SAVING: {"free": 1, EMPTY: 1},
     NONE: {"load": 1},
 }
+_LIMITS = ("cpus", "memory", "numa", "load")
 _RANGES = {
     "memory_overcommit": (1, 1000),
     "high_utilization": (1, 1000),
@@ -60,6 +61,7 @@ class Policy:
     hosts_in_reserve: int = 0
     ha_reservation: bool = False
     keep_quorum: bool = True
+    overbook: bool = False
     max_spread: float = 10
     min_gain: float = 0.5
     migration_cost: float = 0.01
@@ -68,6 +70,18 @@ class Policy:
     def evens_load(self) -> bool:
         """Return whether the load is all that counts."""
         return self.weights.keys() == {"load"} and self.weights["load"] > 0
+
+    def lenient(self) -> Iterator[Policy]:
+        """Yield the policies for VMs that fit nowhere: without the limits of load, and then with no built-in ones."""
+        for dropped in (_LIMITS, OPTIONAL) if self.overbook else ():
+            kept = [item for item in self.filters if item[0] not in dropped]
+            yield replace(self, filters=[*kept, ("memory", free_memory)], overbook=False)
+
+    def spreads(self, group: Group) -> bool:
+        """Return whether VMs are weighed by the memory of all VMs. Stopped ones would all go to the lowest load."""
+        return (
+            self.name != POWER_SAVING and self.weights == _POLICIES[self.name] and not any(vm.running for vm in group)
+        )
 
     def rate(self, host: Host, was_empty: bool) -> dict[str, float]:
         """Return the built-in weights of a host, times their factors."""

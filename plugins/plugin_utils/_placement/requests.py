@@ -5,14 +5,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
 from .balancing import balance
+from .choice import Chooser
 from .inputs import read_cluster
 from .model import OFF, UNREACHABLE, UP, Entry, Host, Vm, names_of, put
-from .placing import place_well
+from .placing import place, place_well
 from .policy import POWER_SAVING, Policy, read_policy
 from .power import can_switch, switch
 from .quotas import check_quotas
@@ -40,9 +41,9 @@ def answer(options: Entry) -> Result:
     result: Result = {"problems": quotas[2], "quotas": quotas[0], "warnings": warnings + quotas[1]}
     result |= {"explanations": {}, "moves": [], "power_off": [], "power_on": []}
     if request == "place" and not result["problems"]:
-        result |= _place([vm for vm in vms if not vm.origin], hosts, policy)
+        result = _merged(result, _place([vm for vm in vms if not vm.origin], hosts, policy))
     elif request == "evacuate":
-        result |= _evacuate(options["evacuate"], hosts, policy)
+        result = _merged(result, _evacuate(options["evacuate"], hosts, policy))
     elif request == "rebalance":
         result["moves"] = balance(hosts, rules, policy).results()
         off, on = switch(hosts, policy) if policy.name == POWER_SAVING else ([], [])
@@ -58,6 +59,23 @@ def answer(options: Entry) -> Result:
         "placement": {vm.name: vm.host.name for vm in vms if vm.host},
         "load": {host.name: {"before": before[host.name], "after": round(host.load(), 1)} for host in hosts},
     }
+
+
+def assign(options: Entry, names: Collection[str], candidates: Collection[str]) -> Result:
+    """Choose among some hosts for some VMs, new or not. Each that fits has a host in its explanation."""
+    policy = read_policy(options.get("policy") or {})
+    hosts, vms = read_cluster(options["hosts"], options["vms"], policy)
+    rules = read_rules(options.get("affinity") or (), hosts, vms, [])
+    chosen = [vm for vm in vms if vm.name in names]
+    put(chosen, None)
+    result = _place(chosen, [host for host in hosts if host.name in candidates], policy)
+    if policy.ha_reservation and chosen:
+        _check_reserve(result, hosts, policy, "warnings")
+    return {**result, "broken_rules": broken_rules(rules)}
+
+
+def _merged(result: Result, more: Result) -> Result:
+    return {**result, **more, "warnings": result["warnings"] + more["warnings"]}
 
 
 def _broken(rule: Entry) -> str:
@@ -85,17 +103,34 @@ def _place(vms: Sequence[Vm], hosts: Sequence[Host], policy: Policy) -> Result:
             host.state = UP
         choices = place_well(vms, hosts, policy)
     explanations = {vm.name: choice.explain(vm.host, policy) for group, choice in choices for vm in group}
+    for lenient in policy.lenient():
+        _overbook([vm for vm in vms if not vm.host], hosts, lenient, explanations)
     explanations = dict(sorted(explanations.items()))
-    problems = [_homeless(name, found["rejected"]) for name, found in explanations.items() if not found["host"]]
+    warnings = [f"VM '{name}': {found['reason']}." for name, found in explanations.items() if found.get("overbooked")]
+    problems = [
+        homeless(f"VM '{name}'", found["rejected"]) for name, found in explanations.items() if not found["host"]
+    ]
     for vm in vms if problems else ():
         vm.put(vm.origin)
     for host in woken:
         host.state = UP if any(vm.origin is not host for vm in host.vms.values()) else OFF
     power_on = [host.name for host in woken if host.state == UP]
-    return {"explanations": explanations, "problems": problems, "power_on": power_on}
+    return {"explanations": explanations, "problems": problems, "warnings": warnings, "power_on": power_on}
 
 
-def _homeless(name: str, rejected: dict[str, str]) -> str:
+def _overbook(vms: Sequence[Vm], hosts: Sequence[Host], policy: Policy, explanations: dict[str, Result]) -> None:
+    """Place VMs that fit nowhere with fewer filters. Their explanations say what the chosen host lacks."""
+    for group, choice in place(vms, Chooser(hosts, policy)) if vms else ():
+        for vm in group:
+            strict, found = explanations[vm.name], choice.explain(vm.host, policy)
+            if vm.host:
+                lack = strict["rejected"].get(vm.host.name, "the other VMs take its room")
+                found |= {"reason": f"it fits on no host, and overbooks {vm.host.name} ({lack})", "overbooked": True}
+            explanations[vm.name] = {**found, "rejected": {**strict["rejected"], **found["rejected"]}}
+
+
+def homeless(subject: str, rejected: dict[str, str]) -> str:
+    """Return the error for a VM that all hosts have rejected."""
     hosts: dict[str, list[str]] = {}
     for host, reason in sorted(rejected.items()):
         hosts.setdefault(reason, []).append(host)
@@ -104,7 +139,7 @@ def _homeless(name: str, rejected: dict[str, str]) -> str:
         for reason, names in hosts.items()
     ]
     more = " See explanations for the other hosts." if len(reasons) > _SHOWN else ""
-    return f"VM '{name}' fits on no host: {'; '.join(reasons[:_SHOWN]) or 'hosts is empty'}.{more}"
+    return f"{subject} fits on no host: {'; '.join(reasons[:_SHOWN]) or 'hosts is empty'}.{more}"
 
 
 def _evacuate(words: Sequence[str], hosts: Sequence[Host], policy: Policy) -> Result:

@@ -11,7 +11,7 @@ expected:
   explanations:
     a:
       host: h1
-      reason: load is 0 as on h2, and its name comes first
+      reason: the load with stopped VMs is 156.2 as on h2, and its name comes first
     b:
       host: h2
-      reason: load is 0 as on h1, and its VMs have less of its memory
+      reason: the load with stopped VMs is 156.2 there, and would be 312.5 on h1
