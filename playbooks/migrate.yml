@@ -1,5 +1,5 @@
 ---
-# Migrates VMs to the host with the lowest load of those in kvm_migrate_destination. docs/maintenance.md describes the variables.
+# Migrates VMs to the best of the hosts in kvm_migrate_destination. docs/maintenance.md describes the variables.
 - name: Migrate VMs
   hosts: kvm_hosts
   gather_facts: false

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Choose the hosts that VMs are migrated to."""
+"""The filter destinations, for playbooks of users. Those of the collection use the planner of placements."""
 
 from __future__ import annotations
 

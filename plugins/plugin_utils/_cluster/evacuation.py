@@ -11,8 +11,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from . import scheduling
 from .loop_results import SKIPPED
-from .moves import Move, check_steps, choose, routes
+from .moves import Choices, Move, check_steps, choose, routes
 from .picture import ACTIVE, Cluster, Facts, Host
 from .plan import Plan, Reader, Step, read_state, refuse
 
@@ -21,6 +22,7 @@ ROLE = "host_maintenance"
 
 def check(settings: Facts) -> Iterator[str]:
     """Yield the problems of the variables."""
+    yield from scheduling.check(settings)
     if not set(map(str, settings["strategies"].values())) <= {"fail", "shut_down", "leave"}:
         yield "host_maintenance_strategies must contain fail, shut_down, or leave for each VM name."
 
@@ -29,7 +31,7 @@ def read(host: Reader) -> dict[str, Any]:
     """Read the VMs of a host, its load, and its cluster for high availability."""
     # The result of the role on hosts that migrate nothing.
     result = {**SKIPPED, "results": []}
-    return {**read_state(host, "capacity", "ha"), "variables": {"host_maintenance_result": result}}
+    return {**read_state(host, *scheduling.PARTS), "variables": {"host_maintenance_result": result}}
 
 
 def _enters(cluster: Cluster) -> bool:
@@ -88,12 +90,13 @@ def plan_evacuation(cluster: Cluster) -> Plan:
     """Return the steps of the maintenance. Raise ValidationError if a VM has no destination and no strategy."""
     target = cluster.hosts[cluster.settings["host"]]
     moves = _moves(cluster, target)
-    chosen = {name: choose(cluster, cluster.hosts[name], move) for name, move in moves.items()}
-    refuse(_blocked(cluster, {name: problems for name, (_destinations, problems) in chosen.items()}))
+    together = choose(cluster, moves)
+    chosen = {name: together.of(move) for name, move in moves.items()}
+    refuse(_blocked(cluster, {name: found.problems for name, found in chosen.items()}))
     if _enters(cluster):
-        return _enter(cluster, target, moves[target.name], *chosen[target.name])
+        return _enter(cluster, target, moves[target.name], together)
     parts: dict[str, dict[str, Any]] = {
-        name: {"routes": routes(cluster, moves[name], chosen[name][0])} for name in moves
+        name: {"routes": routes(cluster, moves[name], chosen[name].destinations)} for name in moves
     }
     return _leave(cluster, target, parts)
 
@@ -119,11 +122,10 @@ def _blocked(cluster: Cluster, problems: Mapping[str, Mapping[str, str]]) -> lis
     return [advice, *reasons] if reasons else []
 
 
-def _enter(
-    cluster: Cluster, host: Host, move: Move, destinations: Mapping[str, str], problems: Mapping[str, str]
-) -> Plan:
+def _enter(cluster: Cluster, host: Host, move: Move, chosen: Choices) -> Plan:
     """The state is written before VMs are migrated, so that an interrupted run can be completed or reverted."""
     record, ha, settings = _record(host), _ha_vms(host), host.settings
+    destinations, problems, result = chosen
     stop = {"state": "stopped", "timeout": settings["timeout"], "force": settings["force"]}
     power = [{"name": name, **stop} for name in sorted(problems) if _strategy(host, name) == "shut_down"]
     current = {
@@ -152,7 +154,8 @@ def _enter(
         "start_standby": is_member and (is_predictable or not cluster.check_mode),
     }
     changes = [] if host.in_maintenance else [(host.name, "take out of service")]
-    return Plan([Step(name, [host.name]) for name in steps if steps[name]], {host.name: part}, changes=changes)
+    notes = scheduling.notes_of(result, affine)
+    return Plan([Step(name, [host.name]) for name in steps if steps[name]], {host.name: part}, notes, changes)
 
 
 def _leave(cluster: Cluster, host: Host, parts: dict[str, dict[str, Any]]) -> Plan:

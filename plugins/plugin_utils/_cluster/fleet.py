@@ -12,14 +12,14 @@ from typing import Any
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.purge import check_purge
 from .._vm_pools import pool_vms
+from . import scheduling
+from .lists import Lists
 from .macs import mac_usage
 from .origins import Origins, former_names
 from .picture import Cluster, Facts, Host, words_of
 from .plan import Plan, Reader, Step, read_state, refuse
 from .recover import plan_records
-from .references import references
 from .selection import Located, Selector
-from .spread import spread
 from .surge import delete_temporary
 
 ROLE = "vm_fleet"
@@ -28,6 +28,7 @@ _OPTIONS = "vm_fleet_{0} (kvm_{0} for the playbooks)"
 
 def check(settings: Facts) -> Iterator[str]:
     """Yield the problems of the variables."""
+    yield from scheduling.check(settings)
     if not 0 <= settings["purge_limit"] <= 100:
         yield f"vm_fleet_purge_limit {settings['purge_limit']} is out of range. Set it to 0 to 100 percent."
     if settings["purge"] and not settings["name"]:
@@ -42,8 +43,8 @@ def check(settings: Facts) -> Iterator[str]:
 
 
 def read(host: Reader) -> dict[str, Any]:
-    """Read the VMs of a host, the shared images that they use, and the state of their records."""
-    return read_state(host, "images", "records")
+    """Read the VMs of a host, the shared images that they use, the state of their records, and its room."""
+    return read_state(host, "images", "records", "templates", *scheduling.PARTS)
 
 
 def plan_fleet(cluster: Cluster) -> Plan:
@@ -53,7 +54,7 @@ def plan_fleet(cluster: Cluster) -> Plan:
     plan, listed = Plan(checks if cluster.check_mode else [Step("converge")]), []
     plan.steps[:0], restored = plan_records(cluster)
     recorded = {entry["name"] for entries in restored.values() for entry in entries}
-    assigned: dict[str, list[dict[str, Any]]] = {}
+    lists = Lists(cluster)
     for hosts in _groups(cluster):
         settings = hosts[0].settings
         vms = _listed_vms(cluster, settings)
@@ -62,13 +63,11 @@ def plan_fleet(cluster: Cluster) -> Plan:
         selected, unknown = origins.without_unknown(_selected(cluster, vms, settings, origins))
         managed, notes = _without_skipped(cluster, selected, recorded, origins)
         plan.notes += [*unknown, *notes]
-        closed = [host.name for host in cluster.hosts.values() if host.in_maintenance]
-        pinned = [{**vm, "host": origins.host_for(vm)} for vm in managed]
-        schedule = spread(pinned, list(cluster.hosts), origins.existing(existing), (), closed)
-        entries = references(managed, settings)
-        assigned |= {host.name: [entries[str(vm["name"])] for vm in schedule[host.name]] for host in hosts}
+        lists.add(hosts, managed, origins)
     refuse(_taken_uuids(cluster, listed))
     purged = _purged(cluster, listed)
+    assigned, reasons = lists.assign({name for names in purged.values() for name in names})
+    plan.notes += reasons
     macs = mac_usage({name: host.vms for name, host in cluster.hosts.items()}, listed)
     plan.notes += macs["collisions"]
     # As text, because Ansible would convert each entry for each host. Modules accept JSON for a dictionary.

@@ -1,19 +1,19 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Entry point migrate of the role host_maintenance: selected VMs go to the destinations with the lowest load."""
+"""Entry point migrate of the role host_maintenance: selected VMs go to the best of the destinations."""
 
 from __future__ import annotations
 
 from ...module_utils._core.errors import ValidationError
-from . import evacuation
+from . import evacuation, scheduling
 from .moves import Move, check_steps, choose, routes
 from .picture import Cluster, words_of
 from .plan import Plan, Step, refuse
 from .selection import names_by_host, play_selector, selection_of, silence_notes
 
 ROLE, ENTRY_POINT = evacuation.ROLE, "migrate"
-read = evacuation.read
+read, check = evacuation.read, scheduling.check
 
 
 def _moves(cluster: Cluster) -> dict[str, Move]:
@@ -47,10 +47,9 @@ def plan_checks(cluster: Cluster) -> Plan:
 
 def plan_migration(cluster: Cluster) -> Plan:
     """Return the routes of the VMs. Raise ValidationError if one of them has no destination."""
-    parts, problems = {}, list[str]()
-    for name, move in _moves(cluster).items():
-        destinations, reasons = choose(cluster, cluster.hosts[name], move)
-        parts[name] = {"routes": routes(cluster, move, destinations)}
-        problems += reasons.values()
-    refuse(["These VMs cannot be migrated.", *problems] if problems else [])
-    return Plan([Step("move", (name for name, part in parts.items() if part["routes"]))], parts, silence_notes(cluster))
+    moves = _moves(cluster)
+    chosen = choose(cluster, moves)
+    refuse(["These VMs cannot be migrated.", *chosen.problems.values()] if chosen.problems else [])
+    parts = {name: {"routes": routes(cluster, move, chosen.of(move).destinations)} for name, move in moves.items()}
+    notes = [*silence_notes(cluster), *scheduling.notes_of(chosen.result)]
+    return Plan([Step("move", (name for name, part in parts.items() if part["routes"]))], parts, notes)

@@ -8,9 +8,11 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from .destinations import choose_destinations
-from .picture import Cluster, Facts, Host
+from .._placement.model import UP
+from .._placement.requests import assign, homeless
+from .picture import Cluster, Facts
 from .plan import Plan, Step
+from .scheduling import host_entries, options_of, vm_entries
 
 
 class Move(NamedTuple):
@@ -29,15 +31,49 @@ def check_steps(moves: Mapping[str, Move], planner: str) -> Plan:
     return Plan([Step("check", (name for name, part in parts.items() if all(part.values()))), Step(planner)], parts)
 
 
-def choose(cluster: Cluster, source: Host, move: Move) -> tuple[dict[str, str], dict[str, str]]:
-    """Return the destinations of the VMs by name, and the problems of those that no host can take."""
-    checks = source.results["checks"]["results"] if move.vms and move.targets else ()
-    errors = {check[check["ansible_loop_var"]]: check.get("errors", {}) for check in checks}
-    hosts = [cluster.hosts[name] for name in move.targets if name in errors]
-    targets = {
-        host.name: {"host": host.state["capacity"], "vms": host.vms, "errors": errors[host.name]} for host in hosts
-    }
-    return choose_destinations(move.vms, targets)
+class Choices(NamedTuple):
+    """The destinations of VMs by name, the problems of those that no host can take, and the result of the planner."""
+
+    destinations: dict[str, str]
+    problems: dict[str, str]
+    result: Facts
+
+    def of(self, move: Move) -> Choices:
+        """Return the part of one source."""
+        names = {vm["name"] for vm in move.vms}
+        destinations, problems = ({key: found[key] for key in found if key in names} for found in self[:2])
+        return Choices(destinations, problems, self.result)
+
+
+def choose(cluster: Cluster, moves: Mapping[str, Move]) -> Choices:
+    """Plan the VMs of all sources together. What a target has answered to the check of a source is a filter."""
+    hosts, vms = host_entries(cluster), vm_entries(cluster, moves)
+    names, targets = set[str](), {name for move in moves.values() for name in move.targets}
+    for source, move in moves.items():
+        checks = cluster.hosts[source].results["checks"]["results"] if move.vms and move.targets else ()
+        errors = {check[check["ansible_loop_var"]]: check.get("errors", {}) for check in checks}
+        targets &= errors.keys() if move.vms else targets
+        for name in (vm["name"] for vm in move.vms):
+            names.add(name)
+            vms[name]["refusals"] = {host: found[name] for host, found in errors.items() if name in found}
+    for name in targets:
+        # VMs return to a host whose maintenance ends in the same run.
+        hosts[name]["state"] = UP
+    result = assign(options_of(cluster, hosts, vms), names, targets)
+    found = result["explanations"]
+    problems = {name: _problem(name, found[name]["rejected"]) for name in found if not found[name]["host"]}
+    return Choices({name: found[name]["host"] for name in found if name not in problems}, problems, result)
+
+
+def _problem(name: str, rejected: dict[str, str]) -> str:
+    """Return why a VM has no destination. The answers of the hosts are complete sentences, with their cures."""
+    answers = {host: text.partition(": ")[2] for host, text in rejected.items() if text.startswith("migration")}
+    others = {host: text for host, text in rejected.items() if host not in answers}
+    texts = [
+        *dict.fromkeys(answers[host] for host in sorted(answers)),
+        *([homeless(f"VM '{name}'", others)] if others else []),
+    ]
+    return " ".join(texts) or "No other host is available."
 
 
 def routes(

@@ -61,6 +61,8 @@ class Cluster:
     others: Mapping[str, Host | None] = field(default_factory=dict)
     # Values of the step in which a planner is called again.
     step: Facts = field(default_factory=dict)
+    # The hosts of each group of the inventory.
+    groups: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
     @property
     def first(self) -> Host:

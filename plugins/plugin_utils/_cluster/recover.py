@@ -9,9 +9,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
-from ...module_utils._core.units import MIB
-from .destinations import choose_destinations
-from .picture import ACTIVE, Cluster, Facts, Host, words_of
+from .._placement.requests import assign, homeless
+from . import scheduling
+from .picture import Cluster, Facts, Host, words_of
 from .plan import Plan, Reader, Step, refuse
 
 
@@ -23,7 +23,7 @@ def read(host: Reader) -> dict[str, Any]:
         return {"answers": answers, "state": answers and host.preview("_host_state", parts=["records"]).get("state")}
     if lost not in host.active:
         return {}
-    return {"state": host.require("_host_state", parts=["capacity"], records_of=lost)["state"]}
+    return {"state": host.require("_host_state", parts=list(scheduling.PARTS), records_of=lost)["state"]}
 
 
 def plan_recover(cluster: Cluster) -> Plan:
@@ -41,7 +41,7 @@ def plan_recover(cluster: Cluster) -> Plan:
     vms = {vm["name"]: vm for vm in records["vms"]}
     existing = {vm["name"]: (host, vm) for host, vm in cluster.vms()}
     wanted = [vm for name, vm in vms.items() if name not in discard and not (vm["ha"] and vm["running"])]
-    destinations, problems = _destinations(wanted, others, existing, cluster.settings["vms"] or ())
+    destinations, problems, reasons = _destinations(cluster, lost, wanted, existing)
     parts: dict[str, dict[str, Any]] = {host.name: {"vms": []} for host in others}
     for name, host in sorted(destinations.items()):
         parts[host]["vms"].append(entry_of(vms[name]))
@@ -50,7 +50,7 @@ def plan_recover(cluster: Cluster) -> Plan:
     if problems:
         message = " ".join(f"VM '{name}' was not recovered: {text}" for name, text in sorted(problems.items()))
         steps.append(Step("fail", [others[0].name], message=message, messages={}))
-    plan = Plan(steps, parts, _notes(records, lost, discard))
+    plan = Plan(steps, parts, [*_notes(records, lost, discard), *reasons])
     plan.vms += [(name, f"not recovered: {text}") for name, text in sorted(problems.items())]
     gone = (name for name in records["local"] if name not in existing)
     plan.vms += [(name, f"lost with {lost}, because it is not on shared storage") for name in gone]
@@ -104,41 +104,37 @@ def _records(cluster: Cluster, lost: str, others: Sequence[Host]) -> Facts:
 
 
 def _destinations(
-    vms: Sequence[Facts], hosts: Sequence[Host], existing: Mapping[str, tuple[str, Facts]], listed: Sequence[Facts]
-) -> tuple[dict[str, str], dict[str, str]]:
-    """Return the hosts of VMs by name, and the problems of the others."""
-    open_hosts = {host.name: host for host in hosts if not host.in_maintenance}
-    pinned = {str(vm["name"]): vm["host"] for vm in listed if vm.get("host") in open_hosts}
-    fixed, problems, free = {}, {}, []
+    cluster: Cluster, lost: str, vms: Sequence[Facts], existing: Mapping[str, tuple[str, Facts]]
+) -> tuple[dict[str, str], dict[str, str], list[str]]:
+    """Return the hosts of VMs by name, the problems of the others, and the reasons for the hosts."""
+    hosts, entries = scheduling.host_entries(cluster), scheduling.vm_entries(cluster)
+    others = [host for host in cluster.hosts.values() if host.name != lost]
+    open_hosts = [host.name for host in others if not host.in_maintenance]
+    pinned = {str(vm["name"]): vm["host"] for vm in cluster.settings["vms"] or () if vm.get("host") in open_hosts}
+    blind = {
+        host.name: "it does not have the records" for host in others if not host.state["records_of"]["has_records"]
+    }
+    fixed, problems, free = {}, {}, set()
     for vm in vms:
         name = vm["name"]
+        entry = {**vm["needs"], "name": name, "state": "running" if vm["running"] else "stopped"}
         if name in existing and existing[name][1]["uuid"] != vm["uuid"]:
             problems[name] = f"another VM has its name on {existing[name][0]}; delete or rename that one."
         elif name in existing or name in pinned:
             # An interrupted run has defined it, or the user has chosen a host.
             fixed[name] = existing[name][0] if name in existing else pinned[name]
+            entries[name] = {**entry, "host": fixed[name]}
         else:
-            free.append(vm)
-    targets = {name: _target(host, vms, fixed) for name, host in open_hosts.items()}
-    chosen, homeless = choose_destinations([_demand(vm) for vm in free], targets)
-    return {**fixed, **chosen}, {**problems, **homeless}
-
-
-def _demand(vm: Facts) -> dict[str, Any]:
-    state = "running" if vm["running"] else "stopped"
-    return {"name": vm["name"], "state": state, "memory": f"{vm['memory']}MiB", "vcpus": vm["vcpus"] * vm["running"]}
-
-
-def _target(host: Host, vms: Sequence[Facts], fixed: Mapping[str, str]) -> dict[str, Any]:
-    """Return a host in the format of `choose_destinations`, with the VMs that it gets anyway."""
-    capacity = dict(host.state["capacity"])
-    if capacity["memory_available"] is not None:
-        own = (vm for vm in vms if vm["running"] and fixed.get(vm["name"]) == host.name)
-        capacity["memory_available"] -= sum(vm["memory"] for vm in own) * MIB
-    errors = {vm["name"]: f"It avoids {host.name}." for vm in vms if host.name in vm["avoid"]}
-    if not host.state["records_of"]["has_records"]:
-        errors |= {vm["name"]: f"{host.name} does not have the records." for vm in vms if not vm["ha"]}
-    return {"host": capacity, "errors": errors, "vms": [vm for vm in host.vms if vm["state"] in ACTIVE]}
+            entries[name] = {**entry, "host": lost, "refusals": {} if vm["ha"] else blind}
+            free.add(name)
+    result = assign(scheduling.options_of(cluster, hosts, entries), free, [host.name for host in others])
+    for name, found in result["explanations"].items():
+        if found["host"]:
+            fixed[name] = found["host"]
+        else:
+            cure = "To choose a host yourself, set its 'host' in kvm_vms."
+            problems[name] = f"{homeless('it', found['rejected'])} {cure}"
+    return fixed, problems, scheduling.notes_of(result)
 
 
 def _notes(records: Facts, lost: str, discard: Sequence[str]) -> list[str]:

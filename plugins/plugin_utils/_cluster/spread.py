@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Distribute VMs over hosts: existing VMs stay on their host, and new ones go to the host with the fewest VMs."""
+"""The filter spread: existing VMs stay on their host, and new ones go to the host with the fewest VMs."""
 
 from __future__ import annotations
 

@@ -124,6 +124,7 @@ class Play:
                 check_mode=check_mode,
                 others={name: hosts.get(name) for name in self.all if name not in members},
                 step=step,
+                groups=self.variables(self.host)["groups"],
             )
             for members in dict.fromkeys(tuple(self.members(name, module)) for name in hosts)
         ]

@@ -65,6 +65,19 @@ argument_specs:
           - Inventory variable C(kvm_migration_options).
         type: dict
         default: {}
+      host_maintenance_policy:
+        description:
+          - The policy that chooses hosts, as a name or with the parameters of O(kvmops.datacenter.kvm_placement#module:policy).
+          - Without it, the load is kept even, and a VM that fits on no host overbooks one.
+          - Inventory variable C(kvm_policy).
+        type: raw
+      host_maintenance_affinity:
+        description:
+          - Rules that keep VMs together, apart, or on certain hosts, as in O(kvmops.datacenter.kvm_placement#module:affinity).
+          - Inventory variable C(kvm_affinity).
+        type: list
+        elements: dict
+        default: []
       host_maintenance_hosts:
         description: Inventory names of all hosts of the cluster. The default is the hosts of the play.
         type: list
@@ -81,7 +94,7 @@ argument_specs:
           - Inventory variable C(kvm_uri).
         type: str
   migrate:
-    short_description: Migrate VMs to the hosts with the lowest load
+    short_description: Migrate VMs to the best of some hosts
     description:
       - Migrates VMs to other hosts of the cluster. VMs that are already on one of the destinations stay there.
     version_added: 1.0.0
@@ -108,6 +121,19 @@ argument_specs:
           - Inventory variable C(kvm_migration_options).
         type: dict
         default: {}
+      host_maintenance_policy:
+        description:
+          - The policy that chooses hosts, as a name or with the parameters of O(kvmops.datacenter.kvm_placement#module:policy).
+          - Without it, the load is kept even, and a VM that fits on no host overbooks one.
+          - Inventory variable C(kvm_policy).
+        type: raw
+      host_maintenance_affinity:
+        description:
+          - Rules that keep VMs together, apart, or on certain hosts, as in O(kvmops.datacenter.kvm_placement#module:affinity).
+          - Inventory variable C(kvm_affinity).
+        type: list
+        elements: dict
+        default: []
       host_maintenance_hosts:
         description: Inventory names of all hosts of the cluster. The default is the hosts of the play.
         type: list

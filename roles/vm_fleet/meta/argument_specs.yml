@@ -4,7 +4,7 @@ argument_specs:
     short_description: Manage a fleet of VMs on the hosts of a cluster
     description:
       - Creates, updates, and deletes a list of VMs, and distributes them over the hosts of a cluster.
-      - Existing VMs stay on their host. New VMs are created on the host with the fewest VMs, or on C(host) if it is set.
+      - Existing VMs stay on their host. New VMs are created on the host that C(vm_fleet_policy) chooses, or on C(host) if it is set.
       - All hosts plan their changes before any VM is changed. The start order applies across hosts.
     version_added: 1.0.0
     author:
@@ -109,6 +109,19 @@ argument_specs:
           - Inventory variable C(kvm_parallel).
         type: int
         default: 4
+      vm_fleet_policy:
+        description:
+          - The policy that chooses hosts, as a name or with the parameters of O(kvmops.datacenter.kvm_placement#module:policy).
+          - Without it, the load is kept even, and a VM that fits on no host overbooks one.
+          - Inventory variable C(kvm_policy).
+        type: raw
+      vm_fleet_affinity:
+        description:
+          - Rules that keep VMs together, apart, or on certain hosts, as in O(kvmops.datacenter.kvm_placement#module:affinity).
+          - Inventory variable C(kvm_affinity).
+        type: list
+        elements: dict
+        default: []
       vm_fleet_hosts:
         description:
           - Inventory names of all hosts of the cluster. The default is the hosts of the play.

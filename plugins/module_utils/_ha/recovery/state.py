@@ -12,39 +12,37 @@ from typing import Any, TypedDict
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._libvirt.cluster_records import read_records
+from ..._libvirt.needs import needs_of
 from ..._libvirt.record_store import Store, domain_with, read_store
+from ..._xml.domain.metadata import read_metadata
 from ..._xml.xml import parse_xml
 from ..vms.definition import ClusterVm, read_vms
 from ..vms.member import Member, read_member
-from ..vms.plan import memory_of
 from ..vms.records import cluster_uuids, has_outdated_records, with_store
 from ..vms.state import Status, current_status, last_known_cib
 
 
 class RecordedVm(TypedDict):
-    """A VM whose record names `host`. `memory` is in MiB, and `avoid` has inventory names."""
+    """A VM whose record names `host`. `needs` has the format of the option `vms` of kvm_placement."""
 
     name: str
     uuid: str
     host: str
     running: bool
-    memory: int
-    vcpus: int
     ha: bool
-    avoid: list[str]
+    needs: dict[str, Any]
 
 
 def _plain(record: Mapping[str, Any]) -> RecordedVm:
     xml = parse_xml(record["xml"])
+    tags = read_metadata(xml).get("tags", [])
     return RecordedVm(
         name=record["name"],
         uuid=record["uuid"],
         host=record["host"],
         running=record["running"],
-        memory=memory_of(xml),
-        vcpus=int(xml.findtext("vcpu") or 1),
         ha=False,
-        avoid=[],
+        needs={**needs_of(xml), "tags": tags},
     )
 
 
@@ -60,10 +58,8 @@ def _in_cluster(member: Member, vm: ClusterVm, node: str) -> RecordedVm:
         uuid=vm.uuid,
         host=member.name_of(node),
         running=vm.state == "running",
-        memory=vm.memory,
-        vcpus=0,
         ha=True,
-        avoid=avoid,
+        needs={"memory": f"{vm.memory}MiB", "ha": {"avoid": avoid}},
     )
 
 

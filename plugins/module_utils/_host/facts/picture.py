@@ -17,25 +17,41 @@ from ..._libvirt.record_store import read_store
 from ..._storage.usage.in_use import own_shared_images
 from ..._vm.lifecycle.facts import read_vms
 from .capacity import hardware_facts
+from .offer import Offer
 
-PARTS = ("addresses", "capacity", "ha", "images", "records", "snapshots")
+PARTS = ("addresses", "capacity", "ha", "images", "placement", "records", "snapshots", "templates")
+_NEEDS = ("pool", "vcpus", "memory", "cpu", "memory_backing", "numatune", "nics")
 _VM_KEYS = ("name", "state", "uuid", "vcpus", "memory", "template", "fleet", "project", "owner", "tags", "metadata")
 
 
 def host_state(host: Hypervisor, parts: Collection[str], records_of: str = "") -> dict[str, Any]:
     """Return the VMs and the maintenance state of a host, the requested `PARTS`, and the records of another host."""
     records = _records(host, parts, records_of)
-    vms = read_vms(host, None, "addresses" in parts, brief=True, with_snapshots="snapshots" in parts)
+    with libvirt_errors(f"{host.uri}: read the status of the host"):
+        offer = Offer(host) if "placement" in parts else None
+        offered = {"placement": offer.of_host()} if offer else {}
+        capacity = {"capacity": hardware_facts(host.connection)} if "capacity" in parts else {}
+        templates = {"templates": _templates(host)} if "templates" in parts else {}
+    vms = read_vms(host, None, "addresses" in parts, True, "snapshots" in parts, offer.of_vm if offer else None)
     vms = [vm for vm in vms if vm["name"] not in records.get("obsolete", ())]
     state = {
         **records,
         "vms": [_summary(vm) for vm in vms if vm["state"] != "absent"],
         "maintenance": read_maintenance(host),
     }
-    with libvirt_errors(f"{host.uri}: read the status of the host"):
-        capacity = {"capacity": hardware_facts(host.connection)} if "capacity" in parts else {}
     images = {"images_in_use": own_shared_images(host)} if "images" in parts else {}
-    return {**state, **capacity, **images, **({"ha": _ha(host)} if "ha" in parts else {})}
+    return {**state, **offered, **capacity, **templates, **images, **({"ha": _ha(host)} if "ha" in parts else {})}
+
+
+def _templates(host: Hypervisor) -> dict[str, Any]:
+    """Return the options that each template gives a VM and that matter for its host, also by the bare name."""
+    from ..._template.library.library import all_templates
+
+    found = {}
+    for template in all_templates(host):
+        options = {name: template.defaults[name] for name in _NEEDS if name in template.defaults}
+        found[template.name] = found[template.label] = {"pool": template.pool, **options}
+    return found
 
 
 def _records(host: Hypervisor, parts: Collection[str], other: str) -> dict[str, Any]:
@@ -58,6 +74,7 @@ def _summary(vm: dict[str, Any]) -> dict[str, Any]:
         "nics": nics,
         "ip": status["ip"],
         "snapshots": status.get("snapshots", []),
+        **({"needs": vm["needs"]} if "needs" in vm else {}),
     }
 
 

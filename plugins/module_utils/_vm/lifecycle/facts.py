@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ..._core.hypervisor import Hypervisor, libvirt_errors
@@ -35,8 +35,9 @@ def read_vms(
     with_addresses: bool,
     brief: bool = False,
     with_snapshots: bool = True,
+    needs_of: Callable[[VmState], dict[str, Any]] | None = None,
 ) -> list[dict[str, Any]]:
-    """Return the facts of the given VMs, or of all VMs, sorted by name."""
+    """Return the facts of the given VMs, or of all VMs, sorted by name. `needs_of` provides their key `needs`."""
     statuses = all_statuses(host.connection)
     snapshotted = {domain.name() for domain in host.connection.listAllDomains(_HAS_SNAPSHOT)}
     selected = set(statuses if names is None else names)
@@ -50,6 +51,8 @@ def read_vms(
                 from . import snapshots
 
                 vm["status"]["snapshots"] = list(snapshots.snapshot_facts(host, status.domain))
+            if state and needs_of:
+                vm["needs"] = needs_of(state)
             if state and not brief:
                 from .advice import advice_for
 

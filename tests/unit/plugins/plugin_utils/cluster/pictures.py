@@ -11,13 +11,14 @@ from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play import declarations
 
 MEMBERS = ("h1", "h2", "h3")
-CAPACITY = {"memory": 2**36, "memory_available": 2**35, "cpus": 4}
+OFFER = {"memory": "64GiB", "memory_available": "32GiB", "cpus": 4}
 
 
 def vm(name, state="running", **facts):
     """Return a VM as the module _host_state does."""
     empty = {"fleet": None, "tags": [], "metadata": {}, "nics": [], "snapshots": []}
-    return {"name": name, "state": state, "memory": "1GiB", "vcpus": 1, **empty, **facts}
+    found = {"name": name, "state": state, "memory": "1GiB", "vcpus": 1, **empty, **facts}
+    return {**found, "needs": {"memory": found["memory"], "vcpus": found["vcpus"], **facts.get("needs", {})}}
 
 
 def settings_of(role, **values):
@@ -32,7 +33,7 @@ def cluster(role, vms, *, states=None, facts=None, results=None, step=None, outs
     settings = settings_of(role, **values)
     hosts = {}
     for name, found in vms.items():
-        state = {"vms": found, "maintenance": None, "capacity": CAPACITY, **(states or {}).get(name, {})}
+        state = {"vms": found, "maintenance": None, "placement": OFFER, "templates": {}, **(states or {}).get(name, {})}
         hosts[name] = Host(
             name, settings, {"state": state, **(facts or {}).get(name, {})}, (results or {}).get(name, {})
         )

@@ -92,7 +92,7 @@ LISTED = [*listed("a", "x", "new"), {"name": "pinned", "host": "h2"}, {"name": "
 def test_vms_that_may_be_on_a_silent_host_are_skipped(hosts, outside, expected, skipped):
     plan = plan_fleet(fleet(LISTED, hosts, outside=outside))
     assert placement(plan) == expected
-    assert [f"this run: {skipped}" in note for note in plan.notes] == [True] * bool(skipped)
+    assert [f"this run: {skipped}" in note for note in plan.notes if " goes to " not in note] == [True] * bool(skipped)
     assert ('"h3": null' in plan.parts["h1"]["other_hosts"], '"h1"' in plan.parts["h1"]["other_hosts"]) == (True, False)
 
 
@@ -100,7 +100,13 @@ def test_vms_of_hosts_in_maintenance_are_skipped():
     specs = [*LISTED[:4], {"name": "b", "host": "h1"}, {"name": "lost", "host": "h1"}]
     plan = plan_fleet(fleet(specs, states={"h1": {"maintenance": {"state": "maintenance"}}}))
     assert placement(plan) == {"h1": "", "h2": "pinned b", "h3": "x new"}
-    assert plan.notes == ["Skipped VMs of h1, which is in maintenance: a, lost."]
+    assert plan.notes == [
+        "Skipped VMs of h1, which is in maintenance: a, lost.",
+        (
+            "new goes to h3: the load with stopped VMs is 4.7 there, and would be 7.8 on h2. Not h1, by filter "
+            "maintenance: it is in maintenance."
+        ),
+    ]
 
 
 @pytest.mark.parametrize(("select", "expected"), [("on_h2", "b"), ("tag_web", "new"), ("a,n*", "a new")])

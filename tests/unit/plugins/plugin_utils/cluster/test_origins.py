@@ -39,7 +39,7 @@ MAINTENANCE = {"states": {"h2": {"maintenance": {"state": "maintenance"}}}}
 def test_placement(vms, values, expected, note):
     plan = plan_fleet(fleet(vms, **values))
     assert {host: names for host, names in placement(plan).items() if names} == expected
-    assert [note in text for text in plan.notes] == ([True] if note else [])
+    assert [note in text for text in plan.notes if " goes to " not in text] == ([True] if note else [])
 
 
 @pytest.mark.parametrize(

@@ -10,40 +10,30 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture import Cluster, Host
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.recover import plan_records, plan_recover
 
-GIB = 1 << 30
 MAINTENANCE = {"maintenance": {"state": "maintenance"}}
 
 
-def vm(name, **more):
-    return {
-        "name": name,
-        "uuid": name,
-        "host": "h3",
-        "running": True,
-        "memory": 1024,
-        "vcpus": 1,
-        "ha": False,
-        "avoid": [],
-        **more,
-    }
+def vm(name, memory=1024, avoid=(), **more):
+    needs = {"memory": f"{memory}MiB", "ha": {"avoid": list(avoid)}}
+    return {"name": name, "uuid": name, "host": "h3", "running": True, "ha": False, "needs": needs, **more}
 
 
-ALMOST_EQUAL = {"memory": 8 * GIB, "memory_available": 4.05 * GIB, "cpus": 8}
 MOVED = {"vms": [vm("a")], "local": [], "fenced": False, "has_records": True}
 
 
 def has(name, uuid):
-    return {"vms": [{"name": name, "uuid": uuid, "state": "stopped", "vcpus": 1}]}
+    return {"vms": [{"name": name, "uuid": uuid, "state": "stopped", "needs": {"memory": "1GiB"}}]}
 
 
 def cluster(*vms, h1=(), h2=(), h3=(), records=(), outside=(), **settings):
     """Return a cluster that has lost h3. h1 has 4 GiB free, and h2 has 3.5 GiB."""
     settings = {"recover_host": "h3", "recover_host_is_off": True, "recover_discard": None, "vms": [], **settings}
+    settings = {"policy": None, "affinity": [], **settings}
     known = {"vms": list(vms), "local": [], "fenced": False, "has_records": True, **dict(records)}
     hosts = {}
     for name, free, more in (("h1", 4, h1), ("h2", 3.5, h2)):
-        capacity = {"memory": 8 * GIB, "memory_available": free * GIB, "cpus": 8}
-        hosts[name] = Host(name, settings, {"state": {"capacity": capacity, "records_of": known, **dict(more)}})
+        offer = {"memory": "8GiB", "memory_available": f"{free}GiB", "cpus": 8}
+        hosts[name] = Host(name, settings, {"state": {"placement": offer, "records_of": known, **dict(more)}})
     hosts["h3"] = Host("h3", settings, {"answers": False, **dict(h3)})
     return Cluster(["h1", "h2", "h3"], {name: hosts[name] for name in hosts if name not in outside}, outside)
 
@@ -59,7 +49,9 @@ def placement(plan):
         pytest.param(cluster(vm("a"), vms=[{"name": "a", "host": "h2"}]), "a:h2", id="host in the inventory"),
         pytest.param(cluster(vm("a"), vms=[{"name": "a", "host": "h3"}]), "a:h1", id="pinned to the lost host"),
         pytest.param(cluster(vm("a"), vm("b"), vms=[{"name": "a", "host": "h1"}]), "a:h1 b:h2", id="pinned VMs count"),
-        pytest.param(cluster(vm("a"), h2={"capacity": ALMOST_EQUAL}), "a:h1", id="small differences do not count"),
+        pytest.param(
+            cluster(vm("a"), affinity=[{"type": "on_hosts", "vms": ["a"], "hosts": ["h2"]}]), "a:h2", id="rule"
+        ),
         pytest.param(cluster(h2={"records_of": MOVED}), "a:h1", id="only its old host knows of a migration"),
         pytest.param(cluster(vm("a"), h1=MAINTENANCE), "a:h2", id="maintenance"),
         pytest.param(cluster(vm("a"), h2=has("a", "a")), "a:h2", id="interrupted run"),
@@ -95,7 +87,10 @@ def test_refusals(given, message):
 @pytest.mark.parametrize(
     ("given", "message"),
     [
-        (cluster(vm("a"), vm("b", memory=5000)), "VM 'b' was not recovered: h1 does not have enough memory"),
+        (
+            cluster(vm("a"), vm("b", memory=5000)),
+            "VM 'b' was not recovered: it fits on no host: h1 (memory: the VM needs 4.88GiB",
+        ),
         (cluster(vm("a"), vm("b"), h2=has("b", "new")), "VM 'b' was not recovered: another VM has its name on h2"),
     ],
 )

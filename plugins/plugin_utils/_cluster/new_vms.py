@@ -1,0 +1,137 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Role vm_fleet: the hosts of the VMs that do not exist yet. Existing VMs stay where they are."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from typing import Any
+
+from ...module_utils._core.deprecated import current_arguments
+from ...module_utils._core.errors import ValidationError
+from ...module_utils._core.units import parse_size
+from ...module_utils._libvirt.needs import DEFAULT_PAGE_SIZE
+from ...module_utils._xml.domain.argument_spec import member_arguments
+from ...module_utils._xml.domain.devices.hostdev import HostDevice
+from .._placement.requests import assign
+from .picture import Cluster, Facts, words_of
+from .plan import refuse
+from .scheduling import Entries, broken_notes, host_entries, notes_of, options_of, vm_entries
+
+_STARTED = ("running", "paused", "restarted", "reset")
+_INHERITED = ("memory", "vcpus", "tags")
+_SHOWN = 10
+
+
+def place_new(
+    cluster: Cluster, vms: Mapping[str, Facts], renames: Mapping[str, str], purged: Collection[str]
+) -> tuple[dict[str, str], list[str]]:
+    """Return the hosts of the missing VMs, and the reasons. Raise ValidationError if one of them fits nowhere.
+
+    `vms` have their defaults, and the hosts that list them as `listed_on`. Existing VMs count as they will be.
+    """
+    wanted = {name: vm for name, vm in vms.items() if vm.get("state") != "absent"}
+    gone, new_names = {*purged, *(vms.keys() - wanted.keys())}, {old: new for new, old in renames.items()}
+    found = {new_names.get(name, name): entry for name, entry in vm_entries(cluster).items()}
+    new = wanted.keys() - found.keys()
+    if not new and not cluster.settings["affinity"]:
+        return {}, []
+    entries = {name: {**entry, "name": name} for name, entry in found.items() if name not in gone}
+    # The memory that is free now would defeat the overcommit, and differ between check mode and the run.
+    hosts = {name: {**entry, "memory_available": None} for name, entry in host_entries(cluster).items()}
+    spec = member_arguments()
+    templates = {key: value for host in cluster.hosts.values() for key, value in host.state["templates"].items()}
+    templates = {name: _current(spec, options) for name, options in templates.items()}
+    for name, options in wanted.items():
+        vm = _current(spec, options)
+        if name not in new:
+            entries[name] |= _sizes(vm)
+            continue
+        some = vm["listed_on"] if len(vm["listed_on"]) < len(cluster.hosts) else ()
+        pins = [vm["host"]] if vm["host"] else some
+        entries[name] = {**_new(vm, found, templates), "name": name, "pinned_to": pins}
+    _forget_unoffered([entries[name] for name in new], hosts)
+    result = assign(options_of(cluster, hosts, entries), new, cluster.members)
+    more = len(result["problems"]) - _SHOWN
+    refuse([*result["problems"][:_SHOWN], f"{more} more VMs fit on no host." * (more > 0)])
+    explanations = result["explanations"]
+    obvious = [name for name in new if len(hosts) == 1 or wanted[name]["host"]]
+    notes = notes_of(result, {name for name in obvious if not explanations[name].get("overbooked")})
+    return {name: explanations[name]["host"] for name in new}, [*notes, *broken_notes(result["broken_rules"])]
+
+
+def _current(spec: Facts, options: Facts) -> dict[str, Any]:
+    """Return options with a unit in each size. The module warns about those without."""
+    return current_arguments(spec, options, lambda _warning: None)
+
+
+def _size(value: Any) -> str | None:
+    """Return a size, or None if it is not set. The module reports an invalid one, with its cure."""
+    with suppress(ValidationError):
+        return f"{parse_size(value, 'size')}B" if value else None
+    return None
+
+
+def _sizes(vm: Facts) -> dict[str, Any]:
+    """Return what the options set of the values that can also change in an existing VM."""
+    state, vcpus, ha = vm.get("state"), str(vm.get("vcpus")), vm.get("ha")
+    values = {
+        "memory": _size(vm.get("memory")),
+        "vcpus": int(vcpus) if vcpus.isdecimal() and 0 < int(vcpus) < 10**6 else None,
+        "state": None if state in (None, "present") else "running" if state in _STARTED else "stopped",
+        "tags": None if vm.get("tags") is None else words_of(vm["tags"]),
+        "ha": ha if isinstance(ha, Mapping) and ha.get("enabled") is not False else None,
+        **{key: vm.get(key) for key in ("project", "owner", "metadata")},
+    }
+    return {key: value for key, value in values.items() if value is not None}
+
+
+def _new(own: Facts, entries: Entries, templates: Facts) -> dict[str, Any]:
+    """Return a new VM with the defaults of its template, or with the needs of its source."""
+    source = entries.get(str(own.get("clone_of")))
+    vm = {**({} if source else templates.get(str(own.get("template")).removesuffix(":latest"), {})), **own}
+    backing, cpu, tuning = (vm.get(key) or {} for key in ("memory_backing", "cpu", "numatune"))
+    needs = {
+        "networks": [nic.get("bridge") or nic.get("network") for nic in vm.get("nics", [{"network": "default"}])],
+        "disks": _disks(vm),
+        "devices": list(map(_device, vm.get("hostdevs") or ())),
+        "cpu_model": None if cpu.get("features") else cpu.get("model"),
+        "hugepage_size": _size(backing.get("hugepage_size"))
+        or (backing.get("hugepages") and DEFAULT_PAGE_SIZE)
+        or None,
+        "single_numa_node": str(tuning.get("nodeset")).isdecimal() and tuning.get("mode") in (None, "strict"),
+    }
+    inherited: Facts = {key: source[key] for key in _INHERITED if key in source} if source else needs
+    return {"memory": "1GiB", "state": "stopped", **inherited, **_sizes(vm)}
+
+
+def _disks(vm: Facts) -> list[dict[str, Any]]:
+    """Return the pools of the disks. Only sizes that the module also checks count against their free space."""
+    disks = vm.get("disks", [{}] if vm.get("template") else [])
+    return [
+        {
+            "pool": disk.get("pool") or vm.get("pool") or "default",
+            "size": None if disk.get("overcommit") or disk.get("volume") else _size(disk.get("size")),
+        }
+        for disk in disks
+        if not (disk.get("path") or disk.get("source"))
+    ]
+
+
+def _device(entry: Facts) -> str:
+    with suppress(ValidationError):
+        if entry.get("pci"):
+            return str(HostDevice.fields["pci"].normalize(entry["pci"]))
+    return str(entry.get("usb") or entry.get("mdev") or "").lower()
+
+
+def _forget_unoffered(vms: Sequence[dict[str, Any]], hosts: Entries) -> None:
+    """Drop the networks and pools that no host has. The module refuses them, or assumes them in check mode."""
+    networks = {name for host in hosts.values() for name in host.get("networks", ())}
+    pools = {pool["name"] for host in hosts.values() for pool in host.get("pools", ())}
+    for vm in vms:
+        vm["networks"] = [name for name in vm.get("networks", ()) if name in networks]
+        vm["disks"] = [disk for disk in vm.get("disks", ()) if disk["pool"] in pools]
+        vm["devices"] = list(filter(None, vm.get("devices", ())))
