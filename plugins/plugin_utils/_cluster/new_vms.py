@@ -67,6 +67,11 @@ def _current(spec: Facts, options: Facts) -> dict[str, Any]:
     return current_arguments(spec, options, lambda _warning: None)
 
 
+def _dictionaries(values: Any) -> list[Facts]:
+    """Return the dictionaries of a list. Modules also accept text such as "network=lan", which counts as unknown."""
+    return [value for value in values if isinstance(value, Mapping)] if isinstance(values, list) else []
+
+
 def _size(value: Any) -> str | None:
     """Return a size, or None if it is not set. The module reports an invalid one, with its cure."""
     with suppress(ValidationError):
@@ -92,11 +97,12 @@ def _new(own: Facts, entries: Entries, templates: Facts) -> dict[str, Any]:
     """Return a new VM with the defaults of its template, or with the needs of its source."""
     source = entries.get(str(own.get("clone_of")))
     vm = {**({} if source else templates.get(str(own.get("template")).removesuffix(":latest"), {})), **own}
-    backing, cpu, tuning = (vm.get(key) or {} for key in ("memory_backing", "cpu", "numatune"))
+    backing, cpu, tuning = (_dictionaries([vm.get(key), {}])[0] for key in ("memory_backing", "cpu", "numatune"))
+    nics = _dictionaries(vm.get("nics", [{"network": "default"}]))
     needs = {
-        "networks": [nic.get("bridge") or nic.get("network") for nic in vm.get("nics", [{"network": "default"}])],
+        "networks": [nic.get("bridge") or nic.get("network") for nic in nics],
         "disks": _disks(vm),
-        "devices": list(map(_device, vm.get("hostdevs") or ())),
+        "devices": list(map(_device, _dictionaries(vm.get("hostdevs")))),
         "cpu_model": None if cpu.get("features") else cpu.get("model"),
         "hugepage_size": _size(backing.get("hugepage_size"))
         or (backing.get("hugepages") and DEFAULT_PAGE_SIZE)
@@ -109,7 +115,7 @@ def _new(own: Facts, entries: Entries, templates: Facts) -> dict[str, Any]:
 
 def _disks(vm: Facts) -> list[dict[str, Any]]:
     """Return the pools of the disks. Only sizes that the module also checks count against their free space."""
-    disks = vm.get("disks", [{}] if vm.get("template") else [])
+    disks = _dictionaries(vm.get("disks", [{}] if vm.get("template") else []))
     return [
         {
             "pool": disk.get("pool") or vm.get("pool") or "default",

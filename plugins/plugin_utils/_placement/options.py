@@ -50,6 +50,8 @@ def _without_unset(value: Any) -> Any:
 def validated(arguments: Mapping[str, Any], label: str = "kvm_placement") -> dict[str, Any]:
     """Return the options that are set, in their types. Raise ValidationError if one is unknown or invalid."""
     policy = arguments.get("policy")
+    if not isinstance(policy, str | Mapping | None):
+        raise ValidationError(f"{label}: the policy is neither a name nor a dictionary; set one of them.")
     arguments = _without_unset({**arguments, "policy": {"name": policy} if isinstance(policy, str) else policy})
     _check_text(arguments, SPEC, "")
     result = ArgumentSpecValidator(SPEC).validate(arguments)
