@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import combinations
+from itertools import combinations, product
 from random import Random
 
 from .choice import SMALL, Choice, Chooser, penalty_of, refusal
@@ -17,6 +17,8 @@ from .policy import Policy
 _PACKING_STEPS, _EVENING_STEPS = 40_000, 30_000
 # A spread of load in points that is not worth a further search.
 _EVEN_ENOUGH = 3
+# Up to this number of placements, all are tried. With few VMs, single moves and swaps often lead nowhere.
+_ALL_WAYS = 8192
 
 
 def place(vms: Sequence[Vm], chooser: Chooser) -> list[tuple[Group, Choice]]:
@@ -78,10 +80,17 @@ class Evener:
     def run(self) -> None:
         """Search from the current places, and then from places that chance has changed. Keep the best."""
         random = Random(0)
-        best, places = self._descend(), [group[0].host for group in self._groups]
-        for _attempt in range(200):
+        best = self._descend()
+        if best[1] > _EVEN_ENOUGH and len(self._hosts) ** len(self._groups) <= _ALL_WAYS:
+            for hosts in product(self._hosts, repeat=len(self._groups)):
+                best = self._cost() if self._try(list(zip(self._groups, hosts)), best) else best
+            return
+        places = [group[0].host for group in self._groups]
+        for attempt in range(200):
             if best[1] <= _EVEN_ENOUGH or self._steps <= 0:
                 break
+            if attempt % 4 == 3:
+                self._scatter(random)
             for _change in range(4):
                 group, other = random.choice(self._groups), random.choice(self._groups)
                 if not self._try([(group, random.choice(self._hosts))], None):
@@ -90,6 +99,22 @@ class Evener:
                 best, places = cost, [group[0].host for group in self._groups]
         for group, host in zip(self._groups, places):
             put(group, host)
+
+    def _scatter(self, random: Random) -> None:
+        """Put most groups on any hosts with room. VMs that hard rules keep apart can only change places all at once."""
+        groups = random.sample(self._groups, len(self._groups) * 3 // 4)
+        origins = [group[0].host for group in groups]
+        for group in groups:
+            put(group, None)
+        for group in groups:
+            self._steps -= 1
+            for host in random.sample(self._hosts, len(self._hosts)):
+                if not refusal(group, host, self._policy):
+                    break
+        change = [(group, group[0].host) for group in groups]
+        for group, host in zip(groups, origins):
+            put(group, host)
+        self._try(change, None)
 
     def _cost(self) -> tuple[float, float, float]:
         loads = [host.load() for host in self._hosts]
