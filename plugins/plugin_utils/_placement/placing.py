@@ -79,8 +79,7 @@ class Evener:
 
     def run(self) -> None:
         """Search from the current places, and then from places that chance has changed. Keep the best."""
-        random = Random(0)
-        best = self._descend()
+        random, best = Random(0), self._descend()
         if best[1] > _EVEN_ENOUGH and len(self._hosts) ** len(self._groups) <= _ALL_WAYS:
             for hosts in product(self._hosts, repeat=len(self._groups)):
                 best = self._cost() if self._try(list(zip(self._groups, hosts)), best) else best
@@ -91,14 +90,17 @@ class Evener:
                 break
             if attempt % 4 == 3:
                 self._scatter(random)
-            for _change in range(4):
-                group, other = random.choice(self._groups), random.choice(self._groups)
-                if not self._try([(group, random.choice(self._hosts))], None):
-                    self._try([(group, other[0].host), (other, group[0].host)] if group is not other else [], None)
+            self._shake(random)
             if (cost := self._descend()) < best:
                 best, places = cost, [group[0].host for group in self._groups]
         for group, host in zip(self._groups, places):
             put(group, host)
+
+    def _shake(self, random: Random) -> None:
+        for _change in range(4):
+            group, other = random.choice(self._groups), random.choice(self._groups)
+            if not self._try([(group, random.choice(self._hosts))], None):
+                self._try([(group, other[0].host), (other, group[0].host)] if group is not other else [], None)
 
     def _scatter(self, random: Random) -> None:
         """Put most groups on any hosts with room. VMs that hard rules keep apart can only change places all at once."""
@@ -112,8 +114,8 @@ class Evener:
                 if not refusal(group, host, self._policy):
                     break
         change = [(group, group[0].host) for group in groups]
-        for group, host in zip(groups, origins):
-            put(group, host)
+        for group, origin in zip(groups, origins):
+            put(group, origin)
         self._try(change, None)
 
     def _cost(self) -> tuple[float, float, float]:
