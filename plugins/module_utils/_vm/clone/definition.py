@@ -18,7 +18,7 @@ from ..lifecycle.nics import read_fixed
 from ..lifecycle.state_files import set_variables_file, variables_file, variables_for
 
 # The metadata that a clone inherits. Other fields tie a VM to a fleet, a user, or an operation.
-_INHERITED = ("template", "template_version", "project", "tags", "extra_xml")
+_INHERITED = ("template", "template_version", "project", "tags", "extra_xml", "memory_min")
 # Keys of the option `metadata` that make a VM a member of a desktop pool, or a temporary copy.
 _MEMBERSHIPS = ("vm_pool", "surge_of")
 _ON_HOST = "@type='file' or @type='dev' or @type='pipe' or @type='unix' or @type='tcp' or @type='udp'"

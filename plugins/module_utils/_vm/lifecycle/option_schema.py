@@ -160,6 +160,11 @@ _METADATA_OPTIONS: dict[str, Any] = {
         "one that deletes, rebuilds, or reverts.",
         "bool",
     ),
+    "memory_min": option(
+        "Guaranteed memory, such as V(1GiB). While its host is short of memory, the playbook C(balance) can shrink the "
+        "running VM to this size, if the guest has a balloon driver.\n"
+        "A VM without it is never shrunk. An empty string removes it."
+    ),
     "autostart": option("Start the VM when the host boots.", "bool"),
     "ha": HA,
 }

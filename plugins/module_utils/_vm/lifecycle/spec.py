@@ -31,7 +31,7 @@ _MAX_SECONDS = 7 * 24 * 3600
 # Options in the format of other programs. They are not written to XML as they are, so any text is allowed.
 _FREE_FORM_OPTIONS = ("user_data", "vendor_data", "network_config", "write_files", "ignition", "script")
 
-_METADATA_OPTIONS = ("tags", "project", "owner", "fleet", "metadata", "protected")
+_METADATA_OPTIONS = ("tags", "project", "owner", "fleet", "metadata", "protected", "memory_min")
 
 
 @dataclass(frozen=True)

@@ -21,6 +21,7 @@ from ..._xml.domain.properties.vcpus_memory import memory_of, without_balloon
 from ..._xml.fields import PropertyChange
 from ..._xml.xml import to_xml
 from . import journal
+from .ballooned import ForgetBallooning, ballooned_from, before_ballooning
 from .changes import Configure, DeleteDetached, SetMetadata, plan_entry
 from .disk_backends import ProvisionedDisk
 from .disks import default_pool, plan_resize, provision, with_media
@@ -121,8 +122,8 @@ def _plan_live(
 ) -> LiveUpdatePlan:
     if state.live is None:
         return LiveUpdatePlan()
-    machine = state.live
-    memory_differs = desired.machine.get("memory", memory_of(state.live)) != memory_of(state.live)
+    machine = before_ballooning(state.live)
+    memory_differs = desired.machine.get("memory", memory_of(machine)) != memory_of(machine)
     if memory_differs and state.active and not context.follows_balloon(spec.name):
         machine = without_balloon(state.live, state.config, config)
     now = state.active and spec.apply != "next_boot" and not spec.shuts_down
@@ -131,6 +132,8 @@ def _plan_live(
     if spec.apply == "restart" and plan.reasons:
         # The VM will be restarted, so live changes are not necessary.
         return plan_live(spec.name, desired, config, state.live, False, spec.timeout, machine, version)
+    if "memory" in plan.done and ballooned_from(state.live):
+        plan.updated.append(ForgetBallooning(spec.name))
     return plan
 
 

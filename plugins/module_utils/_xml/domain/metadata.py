@@ -15,7 +15,7 @@ from typing import Any
 
 from ..._core.libs import etree
 from ..composite_fields import ElementList, KeyValueMap, ReplacedGroup
-from ..field_types import Boolean, Integer, Presence, Text, TextList
+from ..field_types import Boolean, Integer, Presence, Size, Text, TextList
 from ..fields import Element, PropertyChange
 
 NAMESPACE = "urn:kvmops:datacenter:1"
@@ -149,6 +149,13 @@ class Flag(Presence):
         return bool(value) or None
 
 
+class OptionalSize(Size):
+    """A size that an empty string removes."""
+
+    def normalize(self, value: Any) -> Any:
+        return None if value == "" else super().normalize(value)
+
+
 class VmMetadata(Element):
     """All metadata of a VM."""
 
@@ -161,6 +168,9 @@ class VmMetadata(Element):
     project = Text(_q("project"))
     owner = Text(_q("owner"))
     protected = Flag(_q("protected"))
+    memory_min = OptionalSize(_q("memory_min"))
+    # Only in the live XML: the memory of the guest before its balloon was shrunk. See _vm/balloon.
+    ballooned_from = Size(_q("ballooned_from"))
     # See _vm/lifecycle/rebuild.py.
     previous = ReplacedGroup(_q("previous"), PreviousDisk, "")
     # Values of the option `metadata`.
