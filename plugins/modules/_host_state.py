@@ -22,6 +22,9 @@ options:
   records_of:
     description: Also return the VMs that have a record of the host with this inventory name.
     type: str
+  period:
+    description: Measure the load for this many seconds, and add it to the part V(placement).
+    type: int
   adoption:
     description: Also return C(transient) and C(is_onboarded).
     type: bool
@@ -52,10 +55,10 @@ from ..module_utils._host.facts.picture import PARTS, host_state
 def main() -> None:
     parts = {"type": "list", "elements": "str", "choices": list(PARTS), "default": []}
     adoption = {"type": "bool", "default": False}
-    options = {"parts": parts, "records_of": {"type": "str"}, "adoption": adoption, **connection_options()}
-    module = KvmModule(argument_spec=options, supports_check_mode=True)
+    options = {"parts": parts, "records_of": {"type": "str"}, "period": {"type": "int"}, "adoption": adoption}
+    module = KvmModule(argument_spec={**options, **connection_options()}, supports_check_mode=True)
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
-        state = host_state(host, module.params["parts"], module.params["records_of"] or "")
+        state = host_state(host, module.params["parts"], module.params["records_of"] or "", module.params["period"])
         if module.params["adoption"]:
             from ..module_utils._host.setup.adoption import adoption_facts
 

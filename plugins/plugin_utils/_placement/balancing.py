@@ -63,6 +63,11 @@ def _loads(vms: Sequence[Vm]) -> list[Load]:
     ]
 
 
+def _movable(host: Host) -> list[Load]:
+    """Return the running groups of a host, without VMs that are pinned to it."""
+    return [load for load in _loads([vm for vm in host.vms.values() if vm.pins != {host.name}]) if load.running]
+
+
 def _load(group: Group) -> Load:
     memory, cpu, running = (sum(getattr(vm, name) for vm in group) for name in ("memory", "cpu", "running"))
     local = 0
@@ -135,7 +140,7 @@ def _even_out(hosts: Sequence[Host], steps: Steps) -> None:
     while len(ranking) > 1:
         source = ranking.pop()
         targets = [host for host in ranking[:SMALL] if _differ(source, host, policy)]
-        leaving = [load for load in _loads(list(source.vms.values())) if load.running] if targets else []
+        leaving = _movable(source) if targets else []
         # A swap needs two migrations, so it is the last resort.
         tries = ((host, swap) for swap in (False, True)[: 1 + (len(hosts) <= SMALL)] for host in targets)
         target = next((host for host, swap in tries if _trade(source, host, leaving, swap, steps)), None)
@@ -157,7 +162,7 @@ def _offers(
 ) -> Iterator[tuple[float, Load, Load]]:
     """Yield the trades that are worth it. The gain is by how much both the higher level and the difference fall."""
     high, low = _level(source, policy), _level(target, policy)
-    coming = [load for load in _loads(list(target.vms.values())) if load.running] if swap else [_NOTHING]
+    coming = _movable(target) if swap else [_NOTHING]
     for out in leaving if not swap or len(leaving) * len(coming) <= _MOST_SWAPS else ():
         for back in coming:
             one, other = _level(source, policy, back, out), _level(target, policy, out, back)

@@ -29,8 +29,12 @@ _SHARED_TYPES = ("netfs", "iscsi", "iscsi-direct", "scsi", "rbd", "gluster")
 class Offer:
     """The active pools of a host are read once, for the host and for the disks of all its VMs."""
 
-    def __init__(self, host: Hypervisor) -> None:
-        self._host = host
+    def __init__(self, host: Hypervisor, period: int | None = None) -> None:
+        self._host, self._load = host, None
+        if period is not None:
+            from .load import Load
+
+            self._load = Load(host, period)
         self._pools: dict[str, dict[str, Any]] = {}
         self._directories: dict[str, str] = {}
         mounts = read_mounts() if host.is_local else []
@@ -71,12 +75,14 @@ class Offer:
             "networks": sorted({*networks, *self._switches()}),
             "pools": [self._pools[name] for name in sorted(self._pools)],
             "devices": [*self._names("/sys/bus/pci/devices/*"), *self._names("/sys/bus/mdev/devices/*"), *self._usb()],
+            **(self._load.of_host() if self._load else {}),
         }
 
     def of_vm(self, vm: VmState) -> dict[str, Any]:
         """Return the needs of a VM. The size of a disk is what a migration copies."""
         disks = list(filter(None, map(self._disk, vm.config.iterfind("devices/disk[@device='disk']/source"))))
-        return {**needs_of(vm.config, vm.live if vm.active else None), **({"disks": disks} if disks else {})}
+        load = self._load.of_vm(vm) if self._load else {}
+        return {**needs_of(vm.config, vm.live if vm.active else None), **({"disks": disks} if disks else {}), **load}
 
     def _disk(self, source: Any) -> dict[str, str] | None:
         location = location_of(source)

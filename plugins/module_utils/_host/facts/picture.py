@@ -24,11 +24,16 @@ _NEEDS = ("pool", "vcpus", "memory", "cpu", "memory_backing", "numatune", "nics"
 _VM_KEYS = ("name", "state", "uuid", "vcpus", "memory", "template", "fleet", "project", "owner", "tags", "metadata")
 
 
-def host_state(host: Hypervisor, parts: Collection[str], records_of: str = "") -> dict[str, Any]:
-    """Return the VMs and the maintenance state of a host, the requested `PARTS`, and the records of another host."""
+def host_state(
+    host: Hypervisor, parts: Collection[str], records_of: str = "", period: int | None = None
+) -> dict[str, Any]:
+    """Return the VMs and the maintenance state of a host, the requested `PARTS`, and the records of another host.
+
+    With a `period` in seconds, the part `placement` also has the load.
+    """
     records = _records(host, parts, records_of)
     with libvirt_errors(f"{host.uri}: read the status of the host"):
-        offer = Offer(host) if "placement" in parts else None
+        offer = Offer(host, period) if "placement" in parts else None
         offered = {"placement": offer.of_host()} if offer else {}
         capacity = {"capacity": hardware_facts(host.connection)} if "capacity" in parts else {}
         templates = {"templates": _templates(host)} if "templates" in parts else {}

@@ -1,0 +1,22 @@
+---
+# Migrates VMs to balance the load, and to repair rules of affinity. docs/balance.md describes the variables.
+- name: Balance the cluster
+  hosts: kvm_hosts
+  gather_facts: false
+  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars:
+    __kvm_summary: true
+  tasks:
+    - name: Check the control node
+      kvmops.datacenter._begin:
+      run_once: true
+      tags: [always]
+
+    - name: Move VMs, and adjust their balloons
+      ansible.builtin.import_role:
+        name: kvmops.datacenter.cluster_balance
+        # The planner checks the variables, once for all hosts.
+        rolespec_validate: false
+
+    - name: Summary
+      ansible.builtin.import_tasks: tasks/summary.yml

@@ -1,0 +1,166 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Role cluster_balance: the moves that the planner of placements finds for the picture of a cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from ...module_utils._core.units import parse_size
+from ...module_utils._vm.balloon.sizes import free_limit
+from .._placement.balancing import balance
+from .._placement.inputs import read_cluster, size_of
+from .._placement.model import CPU, Host, Vm
+from .._placement.policy import POWER_SAVING, Policy, read_policy
+from .._placement.rules import broken_rules, read_rules
+from .._placement.steps import Steps
+from .balance_limits import Limit, interrupted, limits_of
+from .picture import Cluster
+from .scheduling import Entries, host_entries, options_of, vm_entries
+
+# What destinations have answered to the check of kvm_migrate, by VM and host. It is "" if they can take the VM.
+Answers = Mapping[str, Mapping[str, str]]
+# After so many refusals, the reason is taken to be the VM, and no more hosts are asked.
+_MOST_REFUSALS = 3
+# The share of the available memory that may be noise.
+_MEMORY_NOISE = 0.05
+
+
+class Balance:
+    """The hosts and VMs of a cluster after its `moves`. With `only_checked`, each move has passed the check already."""
+
+    def __init__(self, cluster: Cluster, answers: Answers, only_checked: bool = False) -> None:
+        self.resumed, entries = interrupted(cluster), vm_entries(cluster)
+        self.limits = limits_of(cluster, entries)
+        for name in self.resumed:
+            for host in self.resumed[name]:
+                entries.pop(f"{name} on {host}", None)
+        options = options_of(cluster, _hosts(cluster), entries)
+        policy = read_policy(options["policy"])
+        self.policy = replace(policy, filters=[*policy.filters, ("high availability", _ha_memory)])
+        self.hosts, self.vms = read_cluster(options["hosts"], options["vms"], self.policy)
+        self.warnings: list[str] = []
+        self.rules = read_rules(options.get("affinity") or (), self.hosts, self.vms, self.warnings)
+        self.before = {host: (host.load(), host.cpu_load, host.running) for host in self.hosts}
+        self._restrict(answers, only_checked)
+        self._resume()
+        steps = balance(self.hosts, self.rules, self.policy)
+        self.is_noise = bool(steps.done and cluster.settings["period"]) and not self._is_certain(steps)
+        moves, most = [] if self.is_noise else steps.results(), cluster.settings["max_moves"]
+        if self.is_noise or 0 < most < len(moves):
+            steps.undo(moves[most]["step"] - 1 if moves else 0)
+        self.moves: list[dict[str, Any]] = steps.results()
+        self.postponed = len(moves) - len(self.moves)
+
+    def _restrict(self, answers: Answers, only_checked: bool) -> None:
+        """Pin the VMs. This follows the rules, so a rule that it breaks is reported, and is no contradiction."""
+        for vm in self.vms:
+            own, limit = answers.get(vm.name, {}), self.limits.get(vm.name)
+            vm.refusals = {host: text for host, text in own.items() if text}
+            if only_checked or len(vm.refusals) >= _MOST_REFUSALS:
+                accepted = frozenset(own.keys() - vm.refusals.keys())
+                limit = Limit("", accepted & limit.hosts if limit else accepted)
+            if limit:
+                vm.pins = limit.hosts | {vm.entry["host"]}
+        _join_companions(self.vms)
+
+    def _resume(self) -> None:
+        """Count the VMs of interrupted migrations on their destinations."""
+        hosts = {host.name: host for host in self.hosts}
+        for vm in (vm for vm in self.vms if vm.name in self.resumed):
+            target = self.resumed[vm.name][1]
+            vm.put(hosts[target])
+            vm.pins = frozenset([target])
+
+    def _is_certain(self, steps: Steps) -> bool:
+        """Return whether one of the moves would also be made if all measurements were off against it.
+
+        The plan itself has no such tolerance, so it ends so far from the next move that noise does not cause one.
+        """
+        done, after = list(steps.done), {host: host.load() for host in self.hosts}
+        broken = self._hard_breaches()
+        steps.undo(0)
+        targets: dict[Vm, set[str]] = {}
+        for step in done:
+            for vm in step.group:
+                targets.setdefault(vm, set()).add(step.target.name)
+        hosts = [host for host in self.hosts if not targets.keys().isdisjoint(host.vms.values())]
+        hosts = list(dict.fromkeys([*hosts, *(step.target for step in done)]))
+        is_certain = broken < self._hard_breaches() or self._moves_with_noise(hosts, after, targets)
+        for step in done:
+            for vm in step.group:
+                vm.put(step.target)
+        steps.done = done
+        return is_certain
+
+    def _hard_breaches(self) -> int:
+        return sum(len(rule["vms"]) for rule in broken_rules(self.rules) if rule["hard"])
+
+    def _moves_with_noise(
+        self, hosts: Sequence[Host], after: Mapping[Host, float], targets: Mapping[Vm, set[str]]
+    ) -> bool:
+        policy, points = self.policy, self.policy.max_spread / 2
+        saved_hosts = [(host, host.cpu_used, host.physical) for host in hosts]
+        saved_vms = [(vm, vm.cpu, vm.pins) for vm in self.vms]
+        for host in hosts:
+            is_emptied = policy.name == POWER_SAVING and host.cpu_load <= policy.high_utilization
+            sign = -1 if after[host] < host.load() and not is_emptied else 1
+            host.cpu_used = max(host.cpu_used + round(sign * points * host.cpus * CPU / 100), 0)
+            if host.physical is not None:
+                host.physical -= int(_MEMORY_NOISE * max(host.physical - host.memory_used, 0))
+        for vm in self.vms:
+            vm.pins = frozenset([vm.host.name if vm.host else "", *targets.get(vm, ())])
+            vm.cpu = max(vm.cpu - round(points / 2 * vm.vcpus * CPU / 100), 0)
+        trial = balance(hosts, self.rules, policy)
+        has_moves = bool(trial.done)
+        trial.undo(0)
+        for host, cpu, physical in saved_hosts:
+            host.cpu_used, host.physical = cpu, physical
+        for vm, cpu, pins in saved_vms:
+            vm.cpu, vm.pins = cpu, pins
+        return has_moves
+
+
+def _hosts(cluster: Cluster) -> Entries:
+    """Return the hosts. The memory that they must keep free or return to their VMs is not available for moves."""
+    entries = host_entries(cluster)
+    for name, host in cluster.hosts.items():
+        entry = entries[name]
+        if host.ha.get("nodes", {}).get(name, {}).get("standby"):
+            entry["state"] = "maintenance"
+        if entry.get("memory_available") is not None:
+            kept = free_limit(host.settings["min_free"], parse_size(entry["memory"], "memory"))
+            kept += sum(vm["needs"].get("ballooned", 0) for vm in host.vms)
+            entry["memory_available"] = f"{max(size_of(entry['memory_available'], 'memory') - kept, 0)}B"
+    return entries
+
+
+def _has_ha(vm: Vm) -> bool:
+    return vm.running and "ha" in vm.entry
+
+
+def _ha_memory(vm: Vm, host: Host, _policy: Policy) -> str:
+    """Keep to the capacity of a node. Pacemaker does not overcommit, and would move or stop VMs."""
+    capacity = host.entry.get("ha_memory")
+    if capacity is None or not _has_ha(vm):
+        return ""
+    need = sum(other.entry["memory_max"] for other in (vm, *host.vms.values()) if _has_ha(other))
+    return f"its VMs would have {need}MiB, and Pacemaker allows {capacity}MiB" if need > capacity else ""
+
+
+def _companions(vms: Sequence[Vm]) -> Iterator[tuple[Vm, Vm]]:
+    by_name = {vm.name: vm for vm in vms}
+    for vm in filter(_has_ha, vms):
+        others = (by_name[name] for name in vm.entry["ha"]["keep_with"])
+        yield from ((vm, other) for other in others if other.running and other.host is vm.host)
+
+
+def _join_companions(vms: Sequence[Vm]) -> None:
+    """Move VMs with `keep_with` in one step. Otherwise, Pacemaker would move one of them."""
+    for vm, other in _companions(vms):
+        group = sorted({*vm.group, *other.group}, key=lambda member: member.name)
+        for member in group:
+            member.group = group
