@@ -72,7 +72,7 @@ def _of_lists(cluster: Cluster) -> Iterator[tuple[str, Limit]]:
 
 def interrupted(cluster: Cluster) -> dict[str, tuple[str, str]]:
     """Return the source and the destination of each migration that was interrupted, if both hosts can complete it."""
-    names = {host.state["placement"].get("hostname"): name for name, host in cluster.hosts.items()}
+    names = {host.state["placement"].get("hostname", name): name for name, host in cluster.hosts.items()}
     names |= {name: name for name in cluster.hosts}
     chosen, found = selected(cluster), {}
     managed: Mapping[str, Facts] = next((host.ha["vms"] for host in cluster.hosts.values() if host.ha.get("vms")), {})

@@ -13,11 +13,11 @@ from ...module_utils._core.units import parse_size
 from ...module_utils._vm.balloon.sizes import free_limit
 from .._placement.balancing import balance
 from .._placement.inputs import read_cluster, size_of
-from .._placement.model import CPU, Host, Vm
-from .._placement.policy import POWER_SAVING, Policy, read_policy
-from .._placement.rules import broken_rules, read_rules
-from .._placement.steps import Steps
+from .._placement.model import Host, Vm
+from .._placement.policy import Policy, read_policy
+from .._placement.rules import read_rules
 from .balance_limits import Limit, interrupted, limits_of
+from .balance_noise import is_certain
 from .picture import Cluster
 from .scheduling import Entries, host_entries, options_of, vm_entries
 
@@ -25,8 +25,6 @@ from .scheduling import Entries, host_entries, options_of, vm_entries
 Answers = Mapping[str, Mapping[str, str]]
 # After so many refusals, the reason is taken to be the VM, and no more hosts are asked.
 _MOST_REFUSALS = 3
-# The share of the available memory that may be noise.
-_MEMORY_NOISE = 0.05
 
 
 class Balance:
@@ -48,7 +46,7 @@ class Balance:
         self._restrict(answers, only_checked)
         self._resume()
         steps = balance(self.hosts, self.rules, self.policy)
-        self.is_noise = bool(steps.done and cluster.settings["period"]) and not self._is_certain(steps)
+        self.is_noise = bool(steps.done and cluster.settings["period"]) and not is_certain(steps, self.vms, self.rules)
         moves, most = [] if self.is_noise else steps.results(), cluster.settings["max_moves"]
         if self.is_noise or 0 < most < len(moves):
             steps.undo(moves[most]["step"] - 1 if moves else 0)
@@ -74,54 +72,6 @@ class Balance:
             target = self.resumed[vm.name][1]
             vm.put(hosts[target])
             vm.pins = frozenset([target])
-
-    def _is_certain(self, steps: Steps) -> bool:
-        """Return whether one of the moves would also be made if all measurements were off against it.
-
-        The plan itself has no such tolerance, so it ends so far from the next move that noise does not cause one.
-        """
-        done, after = list(steps.done), {host: host.load() for host in self.hosts}
-        broken = self._hard_breaches()
-        steps.undo(0)
-        targets: dict[Vm, set[str]] = {}
-        for step in done:
-            for vm in step.group:
-                targets.setdefault(vm, set()).add(step.target.name)
-        hosts = [host for host in self.hosts if not targets.keys().isdisjoint(host.vms.values())]
-        hosts = list(dict.fromkeys([*hosts, *(step.target for step in done)]))
-        is_certain = broken < self._hard_breaches() or self._moves_with_noise(hosts, after, targets)
-        for step in done:
-            for vm in step.group:
-                vm.put(step.target)
-        steps.done = done
-        return is_certain
-
-    def _hard_breaches(self) -> int:
-        return sum(len(rule["vms"]) for rule in broken_rules(self.rules) if rule["hard"])
-
-    def _moves_with_noise(
-        self, hosts: Sequence[Host], after: Mapping[Host, float], targets: Mapping[Vm, set[str]]
-    ) -> bool:
-        policy, points = self.policy, self.policy.max_spread / 2
-        saved_hosts = [(host, host.cpu_used, host.physical) for host in hosts]
-        saved_vms = [(vm, vm.cpu, vm.pins) for vm in self.vms]
-        for host in hosts:
-            is_emptied = policy.name == POWER_SAVING and host.cpu_load <= policy.high_utilization
-            sign = -1 if after[host] < host.load() and not is_emptied else 1
-            host.cpu_used = max(host.cpu_used + round(sign * points * host.cpus * CPU / 100), 0)
-            if host.physical is not None:
-                host.physical -= int(_MEMORY_NOISE * max(host.physical - host.memory_used, 0))
-        for vm in self.vms:
-            vm.pins = frozenset([vm.host.name if vm.host else "", *targets.get(vm, ())])
-            vm.cpu = max(vm.cpu - round(points / 2 * vm.vcpus * CPU / 100), 0)
-        trial = balance(hosts, self.rules, policy)
-        has_moves = bool(trial.done)
-        trial.undo(0)
-        for host, cpu, physical in saved_hosts:
-            host.cpu_used, host.physical = cpu, physical
-        for vm, cpu, pins in saved_vms:
-            vm.cpu, vm.pins = cpu, pins
-        return has_moves
 
 
 def _hosts(cluster: Cluster) -> Entries:

@@ -20,4 +20,4 @@
     label: "{{ __cluster_balance_route.destination }}"
   register: __cluster_balance_migrations
   # The host fails in failures.yml, after its other moves.
-  ignore_errors: true
+  failed_when: false

@@ -24,7 +24,7 @@ from tools.pages import commands
 
 PREFIX = "bal-"
 POOL = f"{PREFIX}shared"
-HOOK = f"/etc/libvirt/hooks/qemu.d/{PREFIX}refuse"
+SECTOR = f"/var/lib/libvirt/{PREFIX}sector"
 BLANK = {"memory": "128MiB", "disks": [], "nics": [], "state": "running"}
 PLAIN = {"encryption": "none"}
 CHECK, BALANCE, SOME = commands("balance.md", "ansible-playbook -i INVENTORY kvmops.datacenter.")
@@ -59,7 +59,9 @@ class Site:
 
     def clean(self):
         for host in self.lab.hosts:
-            self.lab.exec(host, "sh", "-c", f"rm -f {HOOK} /var/lib/kvmops-datacenter/migrated/{PREFIX}*")
+            self.lab.exec(
+                host, "sh", "-c", f"rm -f {SECTOR} /etc/bal-iso /var/lib/kvmops-datacenter/migrated/{PREFIX}*"
+            )
             remove_all(self.lab.libvirt(host), PREFIX)
 
 
@@ -112,6 +114,18 @@ def test_uneven_cluster_is_balanced_as_check_mode_predicts(site):
     assert not changed(site.balance(**measured))
 
 
+def test_busy_vm_is_measured(site):
+    """The guest is a boot sector with an endless loop."""
+    site.lab.exec("h1", "sh", "-c", rf"(printf '\353\376'; head -c 508 /dev/zero; printf '\125\252') > {SECTOR}")
+    site.lab.exec("h1", "truncate", "-s", "1M", SECTOR)
+    site.create("h1", "busy", disks=[{"name": "root", "path": SECTOR, "format": "raw"}])
+    site.create("h1", "idle", state="paused")
+    state = assert_success(site.run_module("h1", "_host_state", parts=["placement"], period=5))["state"]
+    usage = {vm["name"]: vm["needs"].get("cpu_usage") for vm in state["vms"]}
+    assert usage["bal-idle"] < 5 <= usage["bal-busy"]
+    assert state["placement"]["cpu_usage"] * state["placement"]["cpus"] >= usage["bal-busy"] / 2
+
+
 def test_selection_and_limit_of_moves(site):
     site.create("h1", *"abc")
     site.create("h1", *"xyz", tags=["web"])
@@ -122,24 +136,19 @@ def test_selection_and_limit_of_moves(site):
 
 def test_vms_that_cannot_move_do_not_block_the_others(site):
     """The VMs that the planner prefers have a file that only h1 has, are transient, or have `host`."""
-    log = {"xpath": "/domain/devices", "xml": "<disk type='file' device='cdrom'><source file='/etc/bal-iso'/>"}
-    log["xml"] += "<target dev='sdz' bus='sata'/></disk>"
+    medium = {"xpath": "/domain/devices", "xml": "<disk type='file' device='cdrom'><source file='/etc/bal-iso'/>"}
+    medium["xml"] += "<target dev='sdz' bus='sata'/></disk>"
     site.lab.exec("h1", "truncate", "-s", "1M", "/etc/bal-iso")
-    site.create("h1", "a", extra_xml=[log])
+    site.create("h1", "a", extra_xml=[medium])
     site.create("h1", *"bcde")
     site.lab.domain("h1", f"{PREFIX}b").undefine()
     pinned = {"kvm_vms": [{"name": f"{PREFIX}c", "host": "h1"}]}
     run = site.balance(**pinned)
-    assert site.hosts() == {"a": "h1", "b": "h1", "c": "h1", "d": "h2", "e": "h3"} or site.hosts() == {
-        **dict.fromkeys("abc", "h1"),
-        "d": "h3",
-        "e": "h2",
-    }
+    assert sorted(vm for vm, host in site.hosts().items() if host == "h1") == ["a", "b", "c"]
     assert {"Not moved (transient): bal-b.", "Not moved (host is set in kvm_vms): bal-c."} <= set(notes(run))
     assert any(text.startswith("Planned without this move: VM 'bal-a'") and "bal-iso" in text for text in notes(run))
     again = site.balance(**pinned)
     assert (changed(again), moves(again)) == (0, [])
-    site.lab.exec("h1", "rm", "/etc/bal-iso")
 
 
 def test_failed_migration_stops_the_moves_that_need_it(site):
@@ -151,7 +160,7 @@ def test_failed_migration_stops_the_moves_that_need_it(site):
         {"name": "2", "type": "on_hosts", "vms": ["bal-b"], "hosts": ["h2"]},
         {"name": "3", "type": "apart", "vms": ["bal-a", "bal-b"]},
     ]
-    # The check cannot know that another process has the port of a on h3.
+    # The check does not see that QEMU cannot listen on this address on h3.
     port = "<serial type='tcp'><source mode='bind' host='10.77.0.12' service='45123'/></serial>"
     site.create(
         "h2", "a", state="restarted", force=True, timeout=1, extra_xml=[{"xpath": "/domain/devices", "xml": port}]

@@ -1,0 +1,3 @@
+---
+# Separates two VMs that a rule keeps apart.
+{}
