@@ -155,6 +155,12 @@ class OptionalSize(Size):
     def normalize(self, value: Any) -> Any:
         return None if value == "" else super().normalize(value)
 
+    def write(self, node: Any, value: Any) -> None:
+        """Write the size. None also removes the element, which would stay for its unit."""
+        super().write(node, value)
+        if value is None and (child := self.path.find(node)) is not None:
+            node.remove(child)
+
 
 class VmMetadata(Element):
     """All metadata of a VM."""
@@ -170,7 +176,7 @@ class VmMetadata(Element):
     protected = Flag(_q("protected"))
     memory_min = OptionalSize(_q("memory_min"))
     # Only in the live XML: the memory of the guest before its balloon was shrunk. See _vm/balloon.
-    ballooned_from = Size(_q("ballooned_from"))
+    ballooned_from = OptionalSize(_q("ballooned_from"))
     # See _vm/lifecycle/rebuild.py.
     previous = ReplacedGroup(_q("previous"), PreviousDisk, "")
     # Values of the option `metadata`.
