@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
-from statistics import median
+from statistics import fmean, median
 from typing import Any
 
 from ..._core.errors import KvmError
@@ -39,6 +40,7 @@ class Load:
         self._vms: dict[str, list[float]] = {}
         for _number in range(_SAMPLES if seconds else 0):
             self._sample(seconds / _SAMPLES)
+        self._usage = vm_usage(self._vms)
 
     def _sample(self, seconds: float) -> None:
         connection = self._host.connection
@@ -60,14 +62,15 @@ class Load:
 
     def of_host(self) -> dict[str, Any]:
         """Return additions to the entry of the host. `ha_memory` is what Pacemaker allows its VMs there, in MiB."""
-        usage = {"cpu_usage": _typical(self._own)} if self._own else {}
+        percent = round(median(self._own or [0]))
+        usage = {"cpu_usage": percent} if percent >= _IDLE else {}
         return {**usage, "hostname": self._hostname, "ha_memory": _ha_memory(self._host)}
 
     def of_vm(self, vm: VmState) -> dict[str, Any]:
         """Return additions to the needs of a VM. `ballooned` are the bytes that a VM with a guarantee has given."""
         found: dict[str, Any] = {"stays": _reason_to_stay(vm)}
-        if vm.name in self._vms:
-            found["cpu_usage"] = _typical(self._vms[vm.name])
+        if vm.name in self._usage:
+            found["cpu_usage"] = self._usage[vm.name]
         if "migration" in vm.record:
             is_leaving = journal.is_leaving(vm.record, self._hostname)
             target = migrated_to(self._host, vm.name) or journal.destination_of(vm.record) if is_leaving else ""
@@ -78,9 +81,11 @@ class Load:
         return {**found, "memory_max": int(vm.config.findtext("memory")) // 1024}
 
 
-def _typical(samples: list[float]) -> int:
-    percent = round(median(samples))
-    return percent if percent >= _IDLE else 0
+def vm_usage(samples: Mapping[str, list[float]]) -> dict[str, float]:
+    """Return the percentage of their vCPUs that VMs use. Idle ones get their average, because many of them add up."""
+    typical = {name: median(values) for name, values in samples.items()}
+    idle = round(fmean([percent for percent in typical.values() if percent < _IDLE] or [0]), 1)
+    return {name: idle if percent < _IDLE else round(percent) for name, percent in typical.items()}
 
 
 def _reason_to_stay(vm: VmState) -> str:
