@@ -214,6 +214,15 @@ def test_interrupted_migration_is_completed(site):
     assert not changed(site.balance())
 
 
+def test_guarantee_is_changed_and_removed(site):
+    site.create("h1", "a", state="stopped", memory_min="64MiB")
+    result = assert_success(site.run_module("h1", "kvm_vm", name="bal-a", memory_min="98304KiB"))
+    assert (result["plan"][0]["summary"], result["vm"]["memory_min"]) == ("set memory_min 64MiB -> 96MiB", "96MiB")
+    assert "is not a size" in site.run_module("h1", "kvm_vm", name="bal-a", memory_min="half")["msg"]
+    assert [site.run_module("h1", "kvm_vm", name="bal-a", memory_min="")["changed"] for _run in "12"] == [True, False]
+    assert "memory_min" not in site.lab.domain_xml("h1", "bal-a")
+
+
 def test_balloon_is_shrunk_and_returned(site, prepared_host):
     lab, name = site.lab, f"{PREFIX}guest"
     for host in lab.hosts:

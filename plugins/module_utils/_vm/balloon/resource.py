@@ -16,7 +16,7 @@ from ..._core.errors import WaitTimeoutError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, libvirt_errors, lookup_or_none
 from ..._core.locks import lock_vms
 from ..._core.plan import Change, Outcome, Plan, Resource, converge
-from ..._core.units import KIB, MIB, format_size
+from ..._core.units import KIB, MIB, format_size, parse_size
 from ..._core.wait import wait_for
 from ..._host.facts.capacity import hardware_facts
 from ..._libvirt.domain_status import status_of
@@ -55,7 +55,7 @@ class SetBalloon(Change):
 
     def apply(self, host: Hypervisor) -> None:
         domain, kib = require_domain(host, self.guest.name), self.size // KIB
-        write_metadata(domain, {FIELD: self.guest.memory}, LIVE)
+        write_metadata(domain, {FIELD: format_size(self.guest.memory)}, LIVE)
         domain.setMemoryFlags(kib, LIVE)
         try:
             wait_for(lambda: domain.info()[2] == kib, _SECONDS, f"the guest did not adjust to {_rounded(self.size)}")
@@ -81,7 +81,7 @@ def guest_of(state: VmState, stats: Mapping[str, int]) -> Guest | None:
     # With autodeflate, the balloon counts as used, and the guest takes back what it needs.
     is_known = "usable" in stats and not state.live.xpath("devices/memballoon[@autodeflate='on']")
     needed = (stats.get("available", 0) - stats["usable"]) * KIB + int(_HEADROOM * memory) if is_known else 0
-    floor = min(max(state.record["memory_min"], needed), memory)
+    floor = min(max(parse_size(state.record["memory_min"], "memory_min"), needed), memory)
     return Guest(state.name, memory, current, floor, min(stats.get("rss", 0) * KIB or current, current))
 
 

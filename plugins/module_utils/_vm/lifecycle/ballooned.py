@@ -14,6 +14,7 @@ from typing import Any
 from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
+from ..._core.units import parse_size
 from ..._xml.domain.live_methods import LIVE
 from ..._xml.domain.metadata import read_metadata
 from ..._xml.domain.properties.vcpus_memory import memory_max_of, set_memory
@@ -25,7 +26,8 @@ FIELD = "ballooned_from"
 
 def ballooned_from(live: Any) -> int:
     """Return the memory of a VM before it was shrunk in bytes, or 0."""
-    return int(read_metadata(live).get(FIELD, 0))
+    size = read_metadata(live).get(FIELD)
+    return parse_size(size, FIELD) if size else 0
 
 
 def before_ballooning(live: Any) -> Any:

@@ -9,7 +9,6 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ..._core.hypervisor import Hypervisor, libvirt_errors
-from ..._core.units import format_size
 from ..._libvirt.domain_status import DomainStatus, all_statuses, status_of
 from . import journal
 from .migrated import migrated_to
@@ -110,7 +109,7 @@ def _facts(
         "fleet": state.fleet,
         **{name: state.record.get(name) for name in ("project", "owner")},
         "protected": bool(state.record.get("protected")),
-        **({"memory_min": format_size(state.record["memory_min"])} if "memory_min" in state.record else {}),
+        **({"memory_min": state.record["memory_min"]} if "memory_min" in state.record else {}),
         "tags": state.record.get("tags", []),
         "metadata": state.record.get("metadata", {}),
         **devices,

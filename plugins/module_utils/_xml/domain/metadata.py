@@ -10,12 +10,15 @@ Source: https://libvirt.org/formatdomain.html#general-metadata.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from copy import deepcopy
 from typing import Any
 
+from ..._core.errors import ValidationError
 from ..._core.libs import etree
+from ..._core.units import format_size, parse_size
 from ..composite_fields import ElementList, KeyValueMap, ReplacedGroup
-from ..field_types import Boolean, Integer, Presence, Size, Text, TextList
+from ..field_types import Boolean, Integer, Presence, Text, TextList
 from ..fields import Element, PropertyChange
 
 NAMESPACE = "urn:kvmops:datacenter:1"
@@ -149,17 +152,16 @@ class Flag(Presence):
         return bool(value) or None
 
 
-class OptionalSize(Size):
-    """A size that an empty string removes."""
+class SizeText(Text):
+    """A size with its unit, as plans show it. An empty string removes it."""
 
     def normalize(self, value: Any) -> Any:
-        return None if value == "" else super().normalize(value)
+        return None if value == "" else format_size(parse_size(value, self.name))
 
-    def write(self, node: Any, value: Any) -> None:
-        """Write the size. None also removes the element, which would stay for its unit."""
-        super().write(node, value)
-        if value is None and (child := self.path.find(node)) is not None:
-            node.remove(child)
+    def parse(self, text: str, _node: Any) -> Any:
+        with suppress(ValidationError):
+            return self.normalize(text)
+        return None
 
 
 class VmMetadata(Element):
@@ -174,9 +176,9 @@ class VmMetadata(Element):
     project = Text(_q("project"))
     owner = Text(_q("owner"))
     protected = Flag(_q("protected"))
-    memory_min = OptionalSize(_q("memory_min"))
+    memory_min = SizeText(_q("memory_min"))
     # Only in the live XML: the memory of the guest before its balloon was shrunk. See _vm/balloon.
-    ballooned_from = OptionalSize(_q("ballooned_from"))
+    ballooned_from = SizeText(_q("ballooned_from"))
     # See _vm/lifecycle/rebuild.py.
     previous = ReplacedGroup(_q("previous"), PreviousDisk, "")
     # Values of the option `metadata`.
