@@ -3,6 +3,7 @@ requires_ansible: ">=2.18.0"
 
 action_groups:
   kvm:
+    - _balloon
     - _read
     - _recover
     - _web_console

@@ -14,6 +14,12 @@ __awx_job_templates:
       kvm_assign_pool: { question_name: Pool, type: multiplechoice, choices: "{{ __awx_choices.kvm_vm_pools }}" }
       kvm_assign_users: { question_name: Users (separated by commas), type: text }
       kvm_assign_number: { question_name: VMs for each user (0 takes them back), type: integer, min: 0, max: 100, default: 1 }
+  balance:
+    description: Migrate VMs to balance the load and to repair affinity, and adjust their balloons.
+    survey:
+      kvm_select: { question_name: "Only these VMs, such as web01, web*, or tag_web (separated by commas)", type: text }
+      kvm_balance_period: { question_name: Seconds to measure the load, type: integer, min: 0, max: 3600 }
+      kvm_balance_max_moves: { question_name: Maximum number of migrations (0 is no limit), type: integer, min: 0, max: 10000 }
   configure:
     description: Apply roles to the running guests.
     survey:

@@ -215,6 +215,12 @@ def test_migrate(jobs: Jobs, lab: Lab, domain: Any) -> None:
     assert [host for host in lab.hosts if NAME in lab.names(host)["domains"]] == [SECOND]
 
 
+def test_balance(jobs: Jobs, lab: Lab, domain: Any) -> None:
+    rules = [{"type": "on_hosts", "vms": [domain.name()], "hosts": [SECOND]}]
+    jobs.run("balance", {"kvm_select": NAME, "kvm_balance_period": 1}, FIRST, SECOND, kvm_affinity=rules)
+    assert [host for host in lab.hosts if NAME in lab.names(host)["domains"]] == [SECOND]
+
+
 def test_evacuate(jobs: Jobs, domain: Any) -> None:
     domain.create()
     answers = {"kvm_maintenance_host": FIRST, "kvm_maintenance_strategy": "shut_down"}

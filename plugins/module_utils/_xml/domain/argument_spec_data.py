@@ -39,6 +39,7 @@ INDEX: dict[str, Any] = json.loads(r"""
   "metadata": {"type": "dict"},
   "fleet": {"type": "str"},
   "protected": {"type": "bool"},
+  "memory_min": {"type": "str"},
   "autostart": {"type": "bool"},
   "ha": {
    "type": "dict",
