@@ -17,7 +17,19 @@ Entry = dict[str, Any]
 # What an administrator chooses. The other options are details that programs add, media, or text such as
 # `description`, `cmdline`, and `smbios`, in which passwords are common.
 _VM_OPTIONS = (
-    *("title", "template", "project", "owner", "tags", "metadata", "memory_min", "autostart", "arch", "machine", "firmware"),
+    *(
+        "title",
+        "template",
+        "project",
+        "owner",
+        "tags",
+        "metadata",
+        "memory_min",
+        "autostart",
+        "arch",
+        "machine",
+        "firmware",
+    ),
     *("secure_boot", "boot", "vcpus", "vcpus_max", "cpu", "memory", "memory_max", "memory_backing", "iothreads"),
     *("cputune", "numatune", "memtune", "stateless", "disks", "nics", "tpm", "watchdog", "hostdevs", "filesystems"),
 )

@@ -29,8 +29,8 @@ _SHARED_TYPES = ("netfs", "iscsi", "iscsi-direct", "scsi", "rbd", "gluster")
 class Offer:
     """The active pools of a host are read once, for the host and for the disks of all its VMs."""
 
-    def __init__(self, host: Hypervisor, period: int | None = None) -> None:
-        self._host, self._load = host, None
+    def __init__(self, host: Hypervisor, period: int | None = None, with_disks: bool = True) -> None:
+        self._host, self._load, self._with_disks = host, None, with_disks
         if period is not None:
             from .load import Load
 
@@ -80,7 +80,8 @@ class Offer:
 
     def of_vm(self, vm: VmState) -> dict[str, Any]:
         """Return the needs of a VM. The size of a disk is what a migration copies."""
-        disks = list(filter(None, map(self._disk, vm.config.iterfind("devices/disk[@device='disk']/source"))))
+        sources = vm.config.iterfind("devices/disk[@device='disk']/source") if self._with_disks else ()
+        disks = list(filter(None, map(self._disk, sources)))
         load = self._load.of_vm(vm) if self._load else {}
         return {**needs_of(vm.config, vm.live if vm.active else None), **({"disks": disks} if disks else {}), **load}
 

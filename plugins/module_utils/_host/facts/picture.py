@@ -33,7 +33,8 @@ def host_state(
     """
     records = _records(host, parts, records_of)
     with libvirt_errors(f"{host.uri}: read the status of the host"):
-        offer = Offer(host, period) if "placement" in parts else None
+        # Only the creation of VMs reads the templates, and it moves no disks.
+        offer = Offer(host, period, with_disks="templates" not in parts) if "placement" in parts else None
         offered = {"placement": offer.of_host()} if offer else {}
         capacity = {"capacity": hardware_facts(host.connection)} if "capacity" in parts else {}
         templates = {"templates": _templates(host)} if "templates" in parts else {}
