@@ -93,6 +93,10 @@ options:
       - The role P(kvmops.datacenter.vm_fleet#role) uses this option to apply O(vms[].start_order) across hosts.
     type: list
     elements: int
+  usage:
+    description: Return RV(usage). The role P(kvmops.datacenter.vm_fleet#role) checks quotas with it.
+    type: bool
+    default: false
 extends_documentation_fragment:
   - kvmops.datacenter.vm.fleet
   - kvmops.datacenter.assume_present
@@ -187,6 +191,34 @@ restarts:
   returned: if O(turn) is an empty list
   type: list
   elements: str
+usage:
+  description:
+    - What each VM of the host that has a project or an owner uses of quotas, also if it is not in O(vms).
+    - C(before) is the current use. In check mode, or if O(turn) is an empty list, C(after) is the use after the plan.
+      Each is V(null) if the VM does not exist, or has neither a project nor an owner.
+    - Sizes are in bytes, and the bandwidth is in KiB per second. C(unknown) has the disks whose size cannot be read,
+      and the NICs without limits.
+  returned: if O(usage=true)
+  type: list
+  elements: dict
+  sample:
+    - name: web01
+      uuid: 0b1e3f52-7d0c-4a55-9c35-6f1f2f0f6a11
+      before: null
+      after:
+        project: shop
+        owner: null
+        vms: 1
+        vcpus: 2
+        memory: 2147483648
+        storage: 21474836480
+        bandwidth: 0
+        unknown: {bandwidth: [default]}
+postponed:
+  description: Names of the clones that are not in RV(usage), because their source does not exist yet.
+  returned: if O(usage=true)
+  type: list
+  elements: str
 errors:
   description: Errors by VM name.
   returned: if a VM failed
@@ -212,6 +244,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.re
     restarted_vms,
     set_cluster_macs,
     turns_of,
+    usage_of,
 )
 
 
@@ -224,7 +257,8 @@ def main() -> None:
     with module_result(module) as report, connect_for_deletions(module) as host:
         host.assumed = AssumedObjects.from_params(module.params, module.check_mode)
         set_cluster_macs(host, module.params["cluster_macs"])
-        specs = with_clones(host, [*fleet_specs(module.params), *specs_to_purge(host, module.params)])
+        listed = fleet_specs(module.params)
+        specs = with_clones(host, [*listed, *specs_to_purge(host, module.params)])
         check_moved(host, specs, module.params["must_exist"])
         parallel, turn = module.params["parallel"], module.params["turn"]
         dry_run = module.check_mode or turn == []
@@ -234,6 +268,9 @@ def main() -> None:
                 host, specs, dry_run, parallel, brief=True, turn=turn, skip_moved=skip_moved, report=progress
             )
         report(with_observed(bulk_result(outcomes, "vms", module._diff and turn != [])))
+        if module.params["usage"]:
+            postponed = sorted({spec.name for spec in listed} - {spec.name for spec in specs})
+            report({"usage": usage_of(host, outcomes if dry_run else ()), "postponed": postponed})
         if turn is not None:
             report({"failed": False})
         if turn == []:

@@ -55,6 +55,10 @@ options:
         MAC addresses. The result may not start, or have damaged content.
     type: bool
     default: false
+  usage:
+    description: Return RV(usage). The playbook C(kvmops.datacenter.undelete) checks quotas with it.
+    type: bool
+    default: false
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
@@ -142,6 +146,13 @@ entries:
       returned: if the VM had some
       type: list
       elements: str
+usage:
+  description:
+    - What the VMs of the host use of quotas, in the format of RV(kvmops.datacenter.kvm_fleet#module:usage). In check
+      mode, C(after) includes the VMs that would be restored.
+  returned: if O(usage=true)
+  type: list
+  elements: dict
 hostname:
   description: Name of this host, as in RV(entries[].host).
   returned: success
@@ -156,14 +167,17 @@ plan:
 from ..module_utils._core.hypervisor import connect
 from ..module_utils._core.module import KvmModule, connection_options, module_result
 from ..module_utils._core.resource_module import bulk_result
-from ..module_utils._vm.trash.resource import converge_trash, trash_options
+from ..module_utils._vm.trash.resource import converge_trash, trash_options, usage_of
 
 
 def main() -> None:
     module = KvmModule(argument_spec={**trash_options(), **connection_options()}, supports_check_mode=True)
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
-        result = bulk_result(converge_trash(host, module.params, module.check_mode), "entries", module._diff)
+        outcomes = converge_trash(host, module.params, module.check_mode)
+        result = bulk_result(outcomes, "entries", module._diff)
         del result["restart_required"]
+        if module.params["usage"]:
+            result["usage"] = usage_of(host, outcomes if module.check_mode else ())
         warnings = [*result.get("warnings", ()), *host.warnings]
         report({**result, "hostname": host.connection.getHostname(), "warnings": warnings})
 

@@ -145,6 +145,13 @@ def restarted_vms(outcomes: Sequence[Outcome]) -> list[str]:
     ]
 
 
+def usage_of(host: Hypervisor, pending: Sequence[Outcome]) -> list[dict[str, Any]]:
+    """Return what the VMs of a host use of quotas, before and after the plans that were not applied."""
+    from .usage import host_usage
+
+    return host_usage(host, {outcome.plan.object_name: outcome.plan.changes for outcome in pending})
+
+
 def fleet_options() -> dict[str, Any]:
     """Return the argument spec of a fleet: a list of VMs with common defaults."""
     member = member_arguments()
@@ -160,6 +167,7 @@ def fleet_options() -> dict[str, Any]:
         "must_exist": {"type": "list", "elements": "str"},
         "parallel": {"type": "int", "default": 4},
         "turn": {"type": "list", "elements": "int"},
+        "usage": {"type": "bool", "default": False},
         "cluster_macs": {
             "type": "dict",
             "options": {

@@ -17,7 +17,9 @@ from ..._storage.usage.state import active_pools, find_volume
 from ..._storage.usage.trash import VM, VOLUME, Part
 from ..._storage.usage.trash_changes import tidy
 from ..._template.library.library import all_templates
-from .changes import RemoveParts
+from ..._xml.xml import to_xml
+from ..lifecycle.changes import DefineVm
+from .changes import RemoveParts, RestoreVm, RestoreVolumes
 from .plan import is_name_taken, plan_restore
 from .state import Entry, read_entries
 
@@ -32,6 +34,7 @@ def trash_options() -> dict[str, Any]:
         "all": {"type": "bool", "default": False},
         "pool": {"type": "str"},
         "force": {"type": "bool", "default": False},
+        "usage": {"type": "bool", "default": False},
     }
 
 
@@ -62,6 +65,20 @@ def converge_trash(host: Hypervisor, params: Mapping[str, Any], dry_run: bool) -
     if state == ABSENT and not dry_run:
         tidy(host)
     return outcomes
+
+
+def usage_of(host: Hypervisor, pending: Sequence[Outcome]) -> list[dict[str, Any]]:
+    """Return what the VMs of a host use of quotas, before and after the restores that were not applied."""
+    from ..lifecycle.usage import host_usage
+
+    changes = [(outcome.plan.object_name, change) for outcome in pending for change in outcome.plan.changes]
+    plans = {
+        vm: [DefineVm(vm, to_xml(change.definition.config), "", "")]
+        for vm, change in changes
+        if isinstance(change, RestoreVm) and not change.defined
+    }
+    volumes = [volume for _vm, change in changes if isinstance(change, RestoreVolumes) for volume in change.volumes]
+    return host_usage(host, plans, {f"{part.pool_directory}/{name}": part.path_of(name) for part, name in volumes})
 
 
 def _check_options(host: Hypervisor, params: Mapping[str, Any]) -> None:
