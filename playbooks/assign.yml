@@ -26,6 +26,7 @@
         vm_fleet_defaults: "{{ kvm_vm_defaults | default({}) }}"
         vm_fleet_mac_range: "{{ kvm_mac_range | default('') }}"
         vm_fleet_parallel: "{{ kvm_parallel | default(4) }}"
+        vm_fleet_quotas: "{{ kvm_quotas | default([]) }}"
         vm_fleet_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
         vm_fleet_trash_days: "{{ kvm_trash_days | default(3) }}"
         vm_fleet_uri: "{{ kvm_uri | default(omit) }}"

@@ -8,13 +8,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from . import fleet
+from . import fleet, quotas
 from .picture import Cluster, Facts, Host
 from .plan import Plan, Step
 from .references import resolve
 from .surge import delete_temporary, temporary_copy
 
 ROLE = fleet.ROLE
+# The name of a planner also selects the variables, which are those of the role here.
+check_quotas, count_again = quotas.check_plans, quotas.check_again
 
 
 def plan_rollout(cluster: Cluster) -> Plan:

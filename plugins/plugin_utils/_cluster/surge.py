@@ -33,14 +33,14 @@ def temporary_copy(host: Host, reference: Facts) -> dict[str, Any]:
     return {**reference, "options": {**reference.get("options", {}), **changed, "protected": False}}
 
 
+def is_temporary(vm: Facts) -> bool:
+    """Return whether a VM is a temporary copy."""
+    return vm["name"].endswith("-surge") and vm["fleet"] == (vm.get("metadata") or {}).get("surge_of", "")
+
+
 def _leftovers(host: Host) -> list[str]:
     """Return the temporary VMs of an interrupted run."""
-    fleet = _surge_fleet(host)
-    return [
-        vm["name"]
-        for vm in host.vms
-        if vm["name"].endswith("-surge") and vm["fleet"] == fleet == (vm.get("metadata") or {}).get("surge_of")
-    ]
+    return [vm["name"] for vm in host.vms if is_temporary(vm) and vm["fleet"] == _surge_fleet(host)]
 
 
 def delete_temporary(hosts: Iterable[Host], copies: Mapping[str, Sequence[str]]) -> Step:

@@ -11,6 +11,7 @@ from typing import Any
 
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.units import KIB, format_size
+from . import quotas
 from .picture import Cluster, Facts, words_of
 from .plan import Plan, Reader, Step, read_state
 from .selection import Selector
@@ -44,7 +45,8 @@ def plan_undelete(cluster: Cluster) -> Plan:
         if host
     }
     chosen = choose_entries(hosts, cluster.settings["select"])
-    parts = {name: {"names": chosen["restore"][name]} for name in cluster.hosts}
+    has_quotas = any(chosen["restore"].values()) and quotas.are_set(cluster)
+    parts = {name: {"names": chosen["restore"][name], "quotas": has_quotas} for name in cluster.hosts}
     silent = ", ".join(cluster.silent)
     note = (
         f"Not read: {silent}. VMs in the trash of their own pools cannot be restored now, and VMs that they have are "

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...module_utils._core.errors import ValidationError
 from .filters import amount
@@ -17,6 +17,49 @@ from .model import Entry, Vm
 _KEYS = ("project", "owner")
 _SIZES = ("memory", "storage")
 _RESOURCES = ("vms", "vcpus", *_SIZES, "bandwidth")
+
+
+class Limit(NamedTuple):
+    """One resource of a quota. `key` is project or owner. `warn_at` and `grace` are percentages."""
+
+    key: str
+    name: str
+    resource: str
+    limit: int
+    warn_at: int
+    grace: int
+
+    @property
+    def label(self) -> str:
+        return f"Quota of {self.key} '{self.name}', {self.resource}"
+
+    def shown(self, value: int) -> str:
+        """Return an amount of the resource for people."""
+        return amount(value) if self.resource in _SIZES else str(value)
+
+    def described(self, used: int, total: int) -> str:
+        """Return the beginning of a message, with the limit, the use, and the request."""
+        shown = map(self.shown, (self.limit, used, max(total - used, 0)))
+        return "{}: the limit is {}, {} is in use, and {} is requested".format(self.label, *shown)
+
+    def is_exceeded(self, total: int) -> bool:
+        """Return whether an amount is above the limit and its grace margin."""
+        return 100 * total > self.limit * (100 + self.grace)
+
+    def error(self, used: int, total: int, silent: Sequence[str]) -> str:
+        """Return why the use cannot grow to `total`, or ""."""
+        text = self.described(used, total)
+        if total > used and self.is_exceeded(total):
+            return f"{text}; request less, delete VMs, or raise the limit."
+        if total > used and silent:
+            return f"{text}, but {', '.join(silent)} did not answer, and may have more; bring it back first."
+        return ""
+
+    def warning(self, used: int, total: int) -> str:
+        """Return the warning if `total` reaches the threshold, or ""."""
+        if not total or 100 * total < self.limit * self.warn_at:
+            return ""
+        return f"{self.described(used, total)}, which is {'above' if total > self.limit else 'near'} the limit."
 
 
 def _use(vms: Sequence[Vm]) -> dict[tuple[str, str], Counter[str]]:
@@ -29,8 +72,8 @@ def _use(vms: Sequence[Vm]) -> dict[tuple[str, str], Counter[str]]:
     return use
 
 
-def _limits(quotas: Sequence[Entry]) -> Iterator[tuple[str, str, str, int, int, int]]:
-    """Yield the key, name, resource, limit, warning threshold, and grace margin of each limit."""
+def limits_of(quotas: Sequence[Entry]) -> Iterator[Limit]:
+    """Yield the limits of quotas. Raise ValidationError if one is invalid."""
     for quota in quotas:
         keys = list(filter(quota.get, _KEYS))
         if len(keys) != 1:
@@ -39,7 +82,7 @@ def _limits(quotas: Sequence[Entry]) -> Iterator[tuple[str, str, str, int, int, 
             margins = number_of(quota, "warn_at", 80, 0, 100), number_of(quota, "grace", 0, 0, 1000)
             for name in (name for name in _RESOURCES if quota.get(name) is not None):
                 limit = size_of(quota[name], name) if name in _SIZES else number_of(quota, name, 0, 0)
-                yield keys[0], quota[keys[0]], name, limit, *margins
+                yield Limit(keys[0], quota[keys[0]], name, limit, *margins)
 
 
 def check_quotas(
@@ -48,17 +91,12 @@ def check_quotas(
     """Return the use of each limit, the warnings, and the errors. Only growth is an error."""
     uses = (_use(before), _use(after)) if quotas else ({}, {})
     rows, warnings, errors = [], [], []
-    for key, name, resource, limit, warn_at, grace in sorted(_limits(quotas)):
+    for limit in sorted(limits_of(quotas)):
+        key, name, resource = limit[:3]
         used, total = (use.get((key, name), Counter())[resource] for use in uses)
-        rows.append({key: name, "resource": resource, "limit": limit, "used": used, "requested": total - used})
-        shown = [amount(size) if resource in _SIZES else size for size in (limit, used, max(total - used, 0))]
-        text = "Quota of {} '{}', {}: the limit is {}, {} is in use, and {} is requested".format(
-            key, name, resource, *shown
-        )
-        if total > used and 100 * total > limit * (100 + grace):
-            errors.append(f"{text}; request less, delete VMs, or raise the limit.")
-        elif total > used and silent:
-            errors.append(f"{text}, but {', '.join(silent)} did not answer, and may have more; bring it back first.")
-        elif total and 100 * total >= limit * warn_at:
-            warnings.append(f"{text}, which is {'above' if total > limit else 'near'} the limit.")
+        rows.append({key: name, "resource": resource, "limit": limit.limit, "used": used, "requested": total - used})
+        if error := limit.error(used, total, silent):
+            errors.append(error)
+        elif warning := limit.warning(used, total):
+            warnings.append(warning)
     return rows, warnings, errors

@@ -12,6 +12,7 @@ vm_fleet_purge_limit: 50
 vm_fleet_mac_range: ""
 vm_fleet_parallel: 4
 vm_fleet_affinity: []
+vm_fleet_quotas: []
 vm_fleet_trash_days: 3
 vm_fleet_assume_present: {}
 vm_fleet_hosts: "{{ ansible_play_hosts_all }}"

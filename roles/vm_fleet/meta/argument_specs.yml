@@ -122,6 +122,14 @@ argument_specs:
         type: list
         elements: dict
         default: []
+      vm_fleet_quotas:
+        description:
+          - Limits for the VMs of a project or an owner on all hosts, as in O(kvmops.datacenter.kvm_placement#module:quotas).
+          - A run that would exceed one fails before any VM is changed.
+          - Inventory variable C(kvm_quotas).
+        type: list
+        elements: dict
+        default: []
       vm_fleet_hosts:
         description:
           - Inventory names of all hosts of the cluster. The default is the hosts of the play.

@@ -5,10 +5,9 @@
   run_once: true
   register: __vm_fleet_plan
 
-# If a condition of the role excludes the first host of the play, the other hosts plan again without it.
 - name: Apply the plan
   ansible.builtin.include_tasks: "{{ __vm_fleet_plan_step.file }}"
-  loop: "{{ __vm_fleet_plan.steps[inventory_hostname] | default([{'name': 'plan', 'file': 'plan.yml'}]) }}"
+  loop: "{{ __vm_fleet_steps }}"
   loop_control:
     loop_var: __vm_fleet_plan_step
     label: "{{ __vm_fleet_plan_step.name }}"
