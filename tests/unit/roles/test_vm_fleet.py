@@ -21,17 +21,20 @@ ROLE_NAMES = {"fleet": "vm_fleet_name"}
 # The argument spec of the role does not repeat the suboptions of these. The module validates them.
 VM_OPTIONS = {"vms", "defaults"}
 ROLE_ONLY = {
+    "vm_fleet_affinity",
     "vm_fleet_assign",
     "vm_fleet_batch_size",
     "vm_fleet_hosts",
     "vm_fleet_mac_range",
+    "vm_fleet_policy",
+    "vm_fleet_quotas",
     "vm_fleet_select",
     "vm_fleet_surge",
     "vm_fleet_uri",
     "vm_fleet_vm_pools",
 }
 # The role computes these from the state of all hosts.
-COMPUTED_BY_ROLE = {"cluster_macs", "listed_elsewhere", "must_exist", "other_hosts", "turn"}
+COMPUTED_BY_ROLE = {"cluster_macs", "listed_elsewhere", "must_exist", "other_hosts", "turn", "usage"}
 
 
 def option_types(options: dict[str, Any]) -> dict[str, Any]:
