@@ -67,6 +67,7 @@ class Snapshot:
     external: bool = True
     # Another program has overwritten one of its images.
     overwritten: bool = False
+    protected: bool = False
 
     @property
     def disks(self):
@@ -98,6 +99,7 @@ class Vm:
     has_sent_memory: bool = False
     # Its disks are based on a snapshot of another VM.
     is_linked: bool = False
+    protected: bool = False
 
     @property
     def active(self):
@@ -140,7 +142,9 @@ class Vm:
         disks = self.live if self.active else self.config
         content = {disk: (disk.marks, disk.size) for target, disk in disks.items() if target != without}
         live = dict(self.live) if memory else None
-        self.snapshots[name] = Snapshot(self.current, dict(self.config), live, content, external)
+        self.snapshots[name] = Snapshot(
+            self.current, dict(self.config), live, content, external, protected=self.protected
+        )
         self.current = name
 
     def delete_snapshot(self, name, children=False):
@@ -157,7 +161,7 @@ class Vm:
         """Revert to a snapshot, and return the disks that have its content again."""
         snapshot, was_active = self.snapshots[name], self.active
         self.set_power("stopped")
-        self.config, self.current = dict(snapshot.config), name
+        self.config, self.current, self.protected = dict(snapshot.config), name, snapshot.protected
         if snapshot.live is not None:
             self.live, self.power = dict(snapshot.live), "running"
         elif was_active:

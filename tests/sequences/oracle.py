@@ -67,6 +67,7 @@ def check(world):
 def _check_vm(vm, view):
     require(view["power"] == vm.power, "wrong power state", f"{vm.name} is {view['power']} instead of {vm.power}")
     require(bool(view["config"]) == vm.persistent, "wrong persistence", vm.name)
+    require((view["config"] or view["live"])["protected"] == vm.protected, "wrong protection", vm.name)
     identity = [view["uuid"], (view["config"] or view["live"])["macs"]]
     vm.identity = vm.identity or identity
     require(vm.identity == identity, "wrong UUID or MAC addresses", vm.name)

@@ -45,6 +45,7 @@ def world(one_host):
         (lambda host, _: host.virsh("snapshot-delete", "web", "s1", "--metadata"), "wrong snapshots"),
         (lambda host, _: host.virsh("detach-disk", "web", "sda", "--config"), "wrong disks"),
         (lambda host, _: host.virsh("start", "web"), "wrong power state"),
+        (lambda host, _: host.module("kvm_vm", {"name": "web", "protected": True}), "wrong protection"),
         (lambda host, _: host.delete_vms(), "wrong VMs"),
     ],
 )

@@ -77,6 +77,9 @@ class World:
         self.disks = []
         # Marks of the templates by "name:version", and modification times of images that never change, by path.
         self.templates, self.bases = {}, {}
+        # Templates keep their first label in the model. These are the present names by the first ones, and the labels
+        # after which the volumes are named.
+        self.template_names, self.template_stems = {}, {}
         # Files that may exist although nothing uses them.
         self.tolerated = set()
         # Names of VMs whose volumes were kept, which can take the names of new volumes.

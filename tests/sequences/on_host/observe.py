@@ -44,6 +44,7 @@ def _vm(domain):
     snapshots = {snapshot.getName(): snapshot.getXMLDesc() for snapshot in domain.listAllSnapshots()}
     return {
         "uuid": domain.UUIDString(),
+        "id": domain.ID(),
         "power": power,
         "config": config and _definition(etree.fromstring(config)),
         "live": live and _definition(etree.fromstring(live)),
@@ -69,6 +70,7 @@ def _definition(tree):
     return {
         "disks": disks,
         "media": others,
+        "protected": bool(tree.xpath("metadata/*/*[local-name()='protected']")),
         "macs": tree.xpath("devices/interface/mac/@address"),
         "files": [*others, *(path for disk in disks.values() for path in disk["files"])],
     }

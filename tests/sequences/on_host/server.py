@@ -84,6 +84,10 @@ def _prepare(is_pair):
     start_libvirtd()
 
 
+def _monitor(domain, line):
+    return libvirt_qemu.qemuMonitorCommand(domain, line, libvirt_qemu.VIR_DOMAIN_QEMU_MONITOR_COMMAND_HMP)
+
+
 class Host:
     """The requests. Errors of libvirt and of commands are returned to the test."""
 
@@ -142,9 +146,16 @@ class Host:
         domain = self.connection.lookupByName(vm)
         for alias, slot, mark in writes:
             for command in (f"write -q -P {mark} {slot * images.CLUSTER} 512", "flush"):
-                line = f'qemu-io -d {alias} "{command}"'
-                output = libvirt_qemu.qemuMonitorCommand(domain, line, libvirt_qemu.VIR_DOMAIN_QEMU_MONITOR_COMMAND_HMP)
+                output = _monitor(domain, f'qemu-io -d {alias} "{command}"')
                 assert not output, output
+
+    def register(self, vm, value=None):
+        """Write and return a byte that only a reset clears: the cache line size of the PCI host bridge."""
+        domain = self.connection.lookupByName(vm)
+        _monitor(domain, "o /w 0xcf8 0x8000000c")
+        if value is not None:
+            _monitor(domain, f"o /b 0xcfc {value}")
+        return int(_monitor(domain, "i /b 0xcfc").split()[-1], 16)
 
     def domain(self, vm, method, *arguments):
         """Call a method of a virDomain, and return its result if that is text."""

@@ -162,6 +162,7 @@ def virt_clone(world):
     """Like virt-clone, copy the writable disks and the XML with its metadata."""
     original = world.vm(lambda vm: vm.power == "stopped" and not vm.encrypted)
     vm = Vm(free_name(world, ["copy"]), original.host, {}, foreign=original.foreign, template=original.template)
+    vm.protected = original.protected
     tree = etree.fromstring(vm.host.domain(original.name, "XMLDesc", libvirt.VIR_DOMAIN_XML_INACTIVE))
     tree.remove(tree.find("uuid"))
     tree.find("name").text = vm.name

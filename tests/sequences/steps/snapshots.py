@@ -55,7 +55,7 @@ def create_snapshot_without_agent(world):
 
 @step(7, ANY)
 def revert(world):
-    vm = world.vm(lambda vm: vm.snapshots)
+    vm = world.vm(lambda vm: vm.snapshots and not vm.protected)
     name = world.pick.one(vm.snapshots)
     _limit_encrypted_overlays(vm)
     snapshot, detached = vm.snapshots[name], world.detached()

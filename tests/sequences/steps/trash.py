@@ -27,7 +27,7 @@ def restore_vm(world):
     world.disks += disks
     world.observe()
     for label, marks in templates.items():
-        if label not in world.templates and template_files(label)[0] in world.seen[vm.host]["files"]:
+        if label not in world.templates and template_files(world, label)[0] in world.seen[vm.host]["files"]:
             add_template(world, label, marks)
 
 

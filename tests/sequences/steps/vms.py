@@ -8,7 +8,7 @@ from tests.sequences.on_host.observe import POOLS
 from tests.sequences.oracle import SMALL, files_of, require
 from tests.sequences.steps import step
 from tests.sequences.steps.common import ANY, change_vm, disk_list, free_name, other_hosts, pick_pool
-from tests.sequences.steps.templates import VERSIONS, provide_template
+from tests.sequences.steps.templates import VERSIONS, present_label, provide_template
 
 NAMES = ("web", "db", "web-2")
 
@@ -23,7 +23,7 @@ def create_vm(world):
     options["cdroms"] = [{"name": "sdg", "bus": "scsi", "target": "sdg"}]
     if pick.chance(0.6):
         vm.template = provide_template(world, pick.one(VERSIONS))
-        options.update(template=vm.template, clone="full" if pick.chance(0.2) else "linked")
+        options.update(template=present_label(world, vm.template), clone="full" if pick.chance(0.2) else "linked")
         options["cloud_init"] = {"enabled": pick.chance(0.3)}
     else:
         root.update(size="1MiB", format="raw" if pick.chance(0.2) else "qcow2")
@@ -68,6 +68,21 @@ def set_power(world):
             forget(world, vm)
 
 
+@step(2, ANY)
+def reset(world):
+    """QEMU keeps running, so pending changes stay pending, and transient disks keep their content."""
+    vm = world.vm(transient=True)
+    process = world.view(vm)["id"]
+    if vm.active:
+        require(vm.host.register(vm.name, 16) == 16, "the register cannot be written")
+    change_vm(world, vm, state="reset")
+    if vm.active:
+        require(vm.host.register(vm.name) == 0, "a VM was not reset", vm.name)
+        world.observe()
+        require(world.view(vm)["id"] == process, "a reset has replaced the process", vm.name)
+    vm.set_power("running")
+
+
 @step(1, ANY)
 def set_stateless(world):
     vm = world.vm(lambda vm: not vm.encrypted)
@@ -80,10 +95,11 @@ def set_stateless(world):
 @step(3, ANY)
 def rebuild(world):
     pick = world.pick
-    vm = world.vm(lambda vm: vm.template)
+    vm = world.vm(lambda vm: vm.template and not vm.protected)
     label = pick.one(label for label in {*VERSIONS, *world.templates} if label != vm.template)
     state = pick.one(["stopped", "restarted"])
-    options = {"template": provide_template(world, label), "rebuild": True, "keep_previous": pick.chance(0.7)}
+    template = present_label(world, provide_template(world, label))
+    options = {"template": template, "rebuild": True, "keep_previous": pick.chance(0.7)}
     old = vm.config["sda"]
     is_rollback = vm.previous and vm.previous[0] == label and vm.previous[1] in world.disks
     if pick.chance(0.3) and not is_rollback:
@@ -106,7 +122,7 @@ def rebuild(world):
 
 @step(1.5, ANY)
 def delete_vm(world):
-    vm = world.vm(transient=True)
+    vm = world.vm(lambda vm: not vm.protected, transient=True)
     options = {"name": vm.name, "state": "absent", "remove_disks": world.pick.chance(0.8)}
     days = {"trash_days": 0} if world.pick.chance(0.15) and world.has_trash else {}
     module, options = ("kvm_vm", options) if world.pick.chance(0.7) else ("kvm_fleet", {"vms": [options]})
