@@ -127,3 +127,12 @@ def test_growth_by_another_run_is_reported():
     parallel = f"{{{{ (lookup('pipe', '{grow}') and 4) or 4 if __vm_fleet_rollout_step is defined else 4 }}}}"
     output = succeeded(provision([vm("a", "h1", 3)], kvm_parallel=parallel))
     assert "the limit is 16, and 19 is in use, which is more than this run has planned" in output
+
+
+def test_full_project_is_restarted_with_a_temporary_vm(names):
+    options = {"state": "running", "timeout": 1, "force": True, "owner": "alice", "project": "other"}
+    succeeded(provision([vm("a", "h1", 1, **options)]))
+    run = provision([vm("a", "h1", 2, **options)], kvm_batch_size=1, kvm_surge=1)
+    assert "more than this run has planned" not in succeeded(run)
+    assert ("h1", "vm", f"{PREFIX}a-surge") in run.plans()
+    assert names() == {"old", "a"}
