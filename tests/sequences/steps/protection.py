@@ -1,3 +1,6 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
 """Protect VMs, and try to delete, purge, rebuild, and revert them. Other steps only do this to unprotected ones."""
 
 from tests.sequences.oracle import require

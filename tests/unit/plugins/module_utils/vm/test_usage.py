@@ -1,3 +1,6 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
 """The use of quotas after a plan. The hosts of the lab cannot limit the bandwidth, so a fake stands in for them."""
 
 import pytest
