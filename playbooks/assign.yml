@@ -26,6 +26,8 @@
         vm_fleet_defaults: "{{ kvm_vm_defaults | default({}) }}"
         vm_fleet_mac_range: "{{ kvm_mac_range | default('') }}"
         vm_fleet_parallel: "{{ kvm_parallel | default(4) }}"
+        vm_fleet_policy: "{{ kvm_policy | default(omit) }}"
+        vm_fleet_affinity: "{{ kvm_affinity | default([]) }}"
         vm_fleet_quotas: "{{ kvm_quotas | default([]) }}"
         vm_fleet_hosts: "{{ groups[kvm_cluster | default('kvm_hosts')] | default([]) }}"
         vm_fleet_trash_days: "{{ kvm_trash_days | default(3) }}"

@@ -110,6 +110,7 @@ vm_fleet_mac_range: "{{ kvm_mac_range | default('') }}"
 vm_fleet_parallel: "{{ kvm_parallel | default(4) }}"
 vm_fleet_policy: "{{ kvm_policy | default(omit) }}"
 vm_fleet_affinity: "{{ kvm_affinity | default([]) }}"
+vm_fleet_quotas: "{{ kvm_quotas | default([]) }}"
 vm_fleet_trash_days: "{{ kvm_trash_days | default(3) }}"
 vm_fleet_uri: "{{ kvm_uri | default(omit) }}"
 

@@ -12,7 +12,7 @@ from typing import Any
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.purge import check_purge
 from .._vm_pools import pool_vms
-from . import scheduling
+from . import quotas, scheduling
 from .lists import Lists
 from .macs import mac_usage
 from .origins import Origins, former_names
@@ -29,6 +29,7 @@ _OPTIONS = "vm_fleet_{0} (kvm_{0} for the playbooks)"
 def check(settings: Facts) -> Iterator[str]:
     """Yield the problems of the variables."""
     yield from scheduling.check(settings)
+    yield from quotas.check(settings)
     if not 0 <= settings["purge_limit"] <= 100:
         yield f"vm_fleet_purge_limit {settings['purge_limit']} is out of range. Set it to 0 to 100 percent."
     if settings["purge"] and not settings["name"]:
@@ -51,7 +52,9 @@ def plan_fleet(cluster: Cluster) -> Plan:
     """Return the VMs of each host, and what kvm_fleet must know about the other hosts."""
     existing = {name: [vm["name"] for vm in host.vms] for name, host in cluster.hosts.items()}
     checks = [Step("check"), delete_temporary(cluster.hosts.values(), {})]
-    plan, listed = Plan(checks if cluster.check_mode else [Step("converge")]), []
+    # With quotas, the hosts have planned their VMs before the first step.
+    has_quotas = quotas.are_set(cluster)
+    plan, listed = Plan(checks if cluster.check_mode else [Step("rollout" if has_quotas else "converge")]), []
     plan.steps[:0], restored = plan_records(cluster)
     recorded = {entry["name"] for entries in restored.values() for entry in entries}
     lists = Lists(cluster)
@@ -77,6 +80,7 @@ def plan_fleet(cluster: Cluster) -> Plan:
             "vms": [*assigned[name], *({"name": vm, "options": {"state": "absent"}} for vm in purged[name])],
             "existing": existing[name],
             "restored": restored[name],
+            "quotas": has_quotas,
             "defaults": {"mac_range": host.settings["mac_range"], **({"apply": "restart"} if in_batches(host) else {})},
             "cluster_macs": {"owners": owners, "hosts": len(positions), "position": positions[name]},
             "other_hosts": json.dumps(cluster.other_images(name)) if len(cluster.members) > 1 else "",

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -63,6 +63,10 @@ class Cluster:
     step: Facts = field(default_factory=dict)
     # The hosts of each group of the inventory.
     groups: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    # Return the settings of any host of the inventory, even if it is silent.
+    settings_of: Callable[[str], Facts] = lambda _host: {}
+    # Hosts of any cluster that were not read, but are known to have no VMs.
+    empty: Collection[str] = ()
 
     @property
     def first(self) -> Host:

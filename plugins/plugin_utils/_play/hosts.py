@@ -115,6 +115,7 @@ class Play:
             if found.get("task") == task and found["enabled"]
         }
         check_mode, everyone = bool(self._task.check_mode), set(self.all)
+        bare = [name for name in facts if self.variables(name).get("host_onboarding_result_bare")]
         return [
             Cluster(
                 members,
@@ -125,6 +126,8 @@ class Play:
                 others={name: hosts.get(name) for name in self.all if name not in members},
                 step=step,
                 groups=self.variables(self.host)["groups"],
+                settings_of=lambda name: self.settings(name, module),
+                empty=bare,
             )
             for members in dict.fromkeys(tuple(self.members(name, module)) for name in hosts)
         ]
