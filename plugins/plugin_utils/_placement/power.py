@@ -23,12 +23,18 @@ def can_switch(host: Host) -> bool:
     return bool(host.entry.get("power_management"))
 
 
+def _always_on(hosts: Sequence[Host]) -> set[Host]:
+    """Return the hosts that are filled, and never emptied. If no host can be switched, the operator may switch any."""
+    return {host for host in hosts if not can_switch(host)} if any(map(can_switch, hosts)) else set()
+
+
 def consolidate(hosts: Sequence[Host], steps: Steps) -> None:
     """Empty the hosts up to low_utilization, the smallest and emptiest first. A host gives all its VMs, or none."""
     policy, count = steps.policy, len(steps.done)
-    used = [host for host in hosts if host.vms]
+    fixed = _always_on(hosts)
+    used = [host for host in hosts if host.vms or host in fixed]
     chooser = Chooser(used, policy)
-    for host in sorted(used, key=lambda host: (not can_switch(host), host.memory, host.load(), host.name)):
+    for host in sorted(set(used) - fixed, key=lambda host: (host.memory, host.load(), host.name)):
         vms, load = list(host.vms.values()), host.load()
         if load > policy.low_utilization or any(member.host is not host for vm in vms for member in vm.group):
             continue
@@ -58,7 +64,8 @@ def _regroup(hosts: Sequence[Host], steps: Steps) -> None:
     """Save one of the hosts with a low load by also moving other VMs, or by using a larger host that is empty."""
     policy, vms = steps.policy, [vm for host in hosts for vm in host.vms.values()]
     groups = groups_of(vms)
-    low = [host for host in hosts if not host.vms or host.load() <= policy.low_utilization]
+    fixed = _always_on(hosts)
+    low = [host for host in hosts if host not in fixed and (not host.vms or host.load() <= policy.low_utilization)]
     count = sum(bool(host.vms) for host in low) - 1
     if count < 0 or len(vms) > _MOST_REGROUPED or any(vm.host is not g[0].host for g in groups for vm in g):
         return

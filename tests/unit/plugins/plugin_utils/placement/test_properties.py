@@ -8,6 +8,7 @@ from __future__ import annotations
 from itertools import pairwise
 from random import Random
 
+import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._placement.requests import answer
 from hypothesis import given, reject
@@ -92,3 +93,11 @@ def test_large_cluster_is_balanced_once():
     loads = [load["after"] for load in result["load"].values()]
     assert (max(loads) - min(loads) <= 11, result["broken_rules"]) == (True, [])
     assert answer(moved(options, result["placement"]))["moves"] == []
+
+
+@pytest.mark.parametrize("seed", range(60))
+def test_power_saving_settles_if_only_some_hosts_can_be_switched(seed):
+    options = small_cluster(seed, fill=(0.05, 0.4), placed=True, rules=False)
+    hosts = [{**host, "power_management": bool((seed >> n) & 1)} for n, host in enumerate(options["hosts"])]
+    options |= {"hosts": hosts, "request": "rebalance", "policy": {"name": "power_saving", "low_utilization": 40}}
+    assert answer(moved(options, answer(options)["placement"]))["moves"] == []
