@@ -1,5 +1,6 @@
 ---
 # Migrates VMs to balance the load, and to repair rules of affinity. docs/balance.md describes the variables.
+# With the policy power_saving, it also switches hosts off and on: docs/power-saving.md.
 - name: Balance the cluster
   hosts: kvm_hosts
   gather_facts: false
@@ -12,11 +13,17 @@
       run_once: true
       tags: [always]
 
+    - name: Switch hosts on if room is short
+      ansible.builtin.import_tasks: tasks/power/before_moves.yml
+
     - name: Move VMs, and adjust their balloons
       ansible.builtin.import_role:
         name: kvmops.datacenter.cluster_balance
         # The planner checks the variables, once for all hosts.
         rolespec_validate: false
+
+    - name: Switch empty hosts off
+      ansible.builtin.import_tasks: tasks/power/after_moves.yml
 
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

@@ -104,9 +104,17 @@ power:
       - restarted
       - reset
   kvm_power_include_hosts:
-    description: Also [shut down or reboot](maintenance.md#shut-down-and-restart-hosts) the hosts in `kvm_select`.
+    description: Also [start, shut down, or reboot](maintenance.md#shut-down-and-restart-hosts) the hosts in `kvm_select`.
     type: bool
     default: false
+  kvm_power_management:
+    description: 'Host variable: with `false`, [power saving](power-saving.md) switches the host neither off nor on.'
+    type: bool
+    default: true
+  kvm_power_timeout:
+    description: Maximum time in seconds for a host to boot after it was switched on, or to shut down for power saving.
+    type: int
+    default: 900
 
 drill:
   kvm_drill_windows:

@@ -30,11 +30,14 @@ class ActionModule(ActionBase):
         from ..module_utils._core.errors import KvmError
         from ..plugin_utils import _summary
         from ..plugin_utils._cluster.plan import refuse
+        from ..plugin_utils._play import survey
+        from ..plugin_utils._play.bmcs import hosts_with_bmc
         from ..plugin_utils._play.hosts import Play, planner_module
         from ..plugin_utils._play.results import failure
 
         _summary.begin()
         play = Play(self._task, self._templar, task_vars)
+        survey.begin(dict(hosts_with_bmc(play)))
         modules = {name: planner_module(name) for name in self._task.args.get("planners", ())}
         try:
             hosts = {

@@ -14,6 +14,7 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._core.errors import KvmError
 from ..plugin_utils import _summary
 from ..plugin_utils._action import Result
+from ..plugin_utils._cluster import waking
 from ..plugin_utils._cluster.picture import Cluster
 from ..plugin_utils._cluster.plan import Plan, Step, refuse
 from ..plugin_utils._play.declarations import ROOT
@@ -22,6 +23,8 @@ from ..plugin_utils._play.results import failure, with_variables
 
 # Steps that all roles and playbooks have.
 _SHARED = ROOT / "playbooks" / "tasks" / "steps"
+# These planners change no host, not even an outdated record of the hosts that are off.
+_READ_ONLY = ("adopt", "console", "report")
 
 
 class ActionModule(ActionBase):
@@ -38,8 +41,14 @@ class ActionModule(ActionBase):
         steps = dict.fromkeys(task_vars["ansible_play_batch"], unchanged)
         result: Result = {"changed": False, "steps": steps, "hosts": {}}
         variables: dict[str, dict[str, Any]] = {}
+        first = self._wake([plan for _cluster, plan in plans])
+        if first:
+            steps.update(dict.fromkeys(steps, first))
+        if first and not self._task.check_mode:
+            # All clusters are planned again, so only the reasons for waking hosts remain.
+            plans = [(cluster, Plan(changes=plan.changes)) for cluster, plan in plans if plan.wake is not None]
         for cluster, plan in plans:
-            steps.update(dict.fromkeys(cluster.hosts, list(self._items(cluster, plan)) or unchanged))
+            steps.update(dict.fromkeys(cluster.hosts, [*first, *self._items(cluster, plan)] or unchanged))
             result["hosts"].update(plan.parts)
             for name, value in plan.variables.items():
                 variables.setdefault(name, {}).update(value)
@@ -60,7 +69,14 @@ class ActionModule(ActionBase):
         module, step = planner_module(name), arguments.get("step") or {}
         read = arguments.get("read") or f"__{role_of(module)}_read"
         clusters = play.clusters(module, read, arguments.get("results") or {}, step)
-        planner = getattr(module, function)
+
+        def planner(cluster: Cluster) -> Plan:
+            with waking.naming_hosts_off(cluster):
+                first = [] if step or name in _READ_ONLY else waking.record_steps(cluster)
+                found: Plan = getattr(module, function)(cluster)
+            found.steps[:0] = first
+            return found
+
         if step:
             return [(cluster, planner(cluster)) for cluster in clusters if play.host in cluster.members]
 
@@ -68,7 +84,7 @@ class ActionModule(ActionBase):
             try:
                 refuse(play.problems(list(cluster.hosts), module))
                 refuse(host.facts.get("invalid", "") for host in cluster.hosts.values())
-                found: Plan = planner(cluster)
+                return planner(cluster)
             except KvmError as error:
                 if len(clusters) == 1:
                     raise
@@ -77,9 +93,26 @@ class ActionModule(ActionBase):
                 return Plan(
                     [Step("fail", messages={first: failure(error)["msg"]}, message=f"See the error of {first}.")]
                 )
-            return found
 
         return [(cluster, plan(cluster)) for cluster in clusters]
+
+    def _directory(self) -> Path:
+        return Path(self._task.get_path().rpartition(":")[0]).parent
+
+    def _wake(self, plans: list[Plan]) -> list[dict[str, Any]]:
+        """Return the items with which all hosts of the play switch some on, and then plan again."""
+        waking_plans = [plan for plan in plans if plan.wake is not None]
+        if not waking_plans:
+            return []
+        switches = {name: hosts for plan in waking_plans for name, hosts in (plan.wake or {}).items()}
+        started = [name for hosts in switches.values() for name in hosts]
+        items = [{"name": "wake", "file": str(_SHARED / "wake.yml"), "switches": switches, "started": started}]
+        if self._task.check_mode:
+            return items
+        lines = [line for plan in waking_plans for line in plan.notes]
+        notes = [{"name": "notes", "file": str(_SHARED / "notes.yml"), "lines": lines}] if lines else []
+        again = self._directory() / f"{self._task.args['planner'].partition('.')[0]}_again.yml"
+        return [*notes, *items, *([{"name": "plan again", "file": str(again)}] if again.is_file() else [])]
 
     def _items(self, cluster: Cluster, plan: Plan) -> Iterator[dict[str, Any]]:
         """Yield the items of the loop that includes the steps.
@@ -87,7 +120,7 @@ class ActionModule(ActionBase):
         All hosts of a cluster get the same items, because Ansible would change the order of different ones. Items of
         different clusters differ, so that `run_once` in a step means once for each cluster.
         """
-        directory = Path(self._task.get_path().rpartition(":")[0]).parent
+        directory = self._directory()
         for step in [*([Step("notes", lines=plan.notes)] if plan.notes else []), *plan.steps]:
             hosts = step.get("hosts", cluster.hosts)
             own, shared = (folder / f"{step['name']}.yml" for folder in (directory, _SHARED))

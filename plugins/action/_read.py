@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from ansible.errors import AnsibleConnectionFailure
@@ -12,7 +13,8 @@ from ansible.plugins.action import ActionBase
 
 from ..module_utils._core.errors import KvmError, ValidationError
 from ..plugin_utils._action import Result
-from ..plugin_utils._cluster.picture import Facts
+from ..plugin_utils._cluster.picture import Facts, Power
+from ..plugin_utils._play import survey
 from ..plugin_utils._play.hosts import Play, planner_module
 from ..plugin_utils._play.results import failure, with_variables
 
@@ -23,13 +25,15 @@ _REJECTED = ("Permission denied", "Host key verification failed")
 class _Host:
     """The `Reader` of plugin_utils/_cluster/plan.py."""
 
-    def __init__(self, action: ActionModule, task_vars: Any, settings: Facts, active: list[str]) -> None:
+    def __init__(self, action: ActionModule, task_vars: Any, settings: Facts, active: Sequence[str]) -> None:
         self._action, self._variables = action, task_vars
         self.name: str = task_vars["inventory_hostname"]
         self.settings, self.active = settings, active
+        self.power = Power()
         self.values: Facts = action._task.args.get("values") or {}
         # What Ansible must get from the results of the modules, such as the discovered interpreter.
         self.passed: Result = {"modules": []}
+        self._failure: AnsibleConnectionFailure | None = None
 
     def variables_of(self, host: str) -> Facts:
         variables: Facts = self._variables["hostvars"][host]
@@ -38,7 +42,14 @@ class _Host:
     def preview(self, module: str, **arguments: Any) -> Facts:
         uri = self.settings["uri"] or self._action._task.args.get("uri")
         given = {name: value for name, value in {**arguments, "uri": uri}.items() if value is not None}
-        result = self._action.run_module(f"kvmops.datacenter.{module}", given, self._variables)
+        # A dead host costs one timeout.
+        if self._failure:
+            raise self._failure
+        try:
+            result = self._action.run_module(f"kvmops.datacenter.{module}", given, self._variables)
+        except AnsibleConnectionFailure as error:
+            self._failure = error
+            raise
         result.pop("invocation", None)
         self.passed["modules"].append(module)
         self.passed.setdefault("ansible_facts", {}).update(result.pop("ansible_facts", {}))
@@ -67,16 +78,21 @@ class ActionModule(ActionBase):
         super().run(tmp, task_vars)
         name, _dot, function = self._task.args["reader"].partition(".")
         module, play = planner_module(name), Play(self._task, self._templar, task_vars)
-        result: Result = {"changed": False, "task": self._task._uuid, "enabled": False}
+        result: Result = {"changed": False, "task": self._task._uuid, "enabled": False, "survey": -1}
         try:
             play.check_together(module)
         except KvmError as error:
             return failure(error)
         try:
-            if not play.is_enabled(play.host, module):
-                return result
-            active = [host for host in play.members(play.host, module) if host in play.active]
-            host = _Host(self, task_vars, play.settings(play.host, module), active)
+            members = play.members(play.host, module)
+            host = _Host(self, task_vars, play.settings(play.host, module), [])
+            batch = [name for name in play.batch if name in play.active and name in members]
+            answers = survey.take_part(host, members, batch, lambda: play.is_lost(play.host))
+            host.power, result["survey"] = answers.power(members), answers.number
+            off = host.power.off
+            if play.host in off or not play.is_enabled(play.host, module):
+                return {**result, "skipped_as_off": play.host in off}
+            host.active = [name for name in members if name in play.active and name not in off]
             facts = getattr(module, function)(host)
         except ValidationError as error:
             return {**result, "enabled": True, "invalid": str(error)}

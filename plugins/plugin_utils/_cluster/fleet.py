@@ -12,7 +12,7 @@ from typing import Any
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.purge import check_purge
 from .._vm_pools import pool_vms
-from . import quotas, scheduling
+from . import quotas, scheduling, waking
 from .lists import Lists
 from .macs import mac_usage
 from .origins import Origins, former_names
@@ -73,8 +73,9 @@ def plan_fleet(cluster: Cluster) -> Plan:
     plan.notes += reasons
     macs = mac_usage({name: host.vms for name, host in cluster.hosts.items()}, listed)
     plan.notes += macs["collisions"]
+    members = sorted([*cluster.members, *cluster.off])
     # As text, because Ansible would convert each entry for each host. Modules accept JSON for a dictionary.
-    owners, positions = json.dumps(macs["owners"]), {name: n for n, name in enumerate(sorted(cluster.members))}
+    owners, positions = json.dumps(macs["owners"]), {name: n for n, name in enumerate(members)}
     for name, host in cluster.hosts.items():
         plan.parts[name] = {
             "vms": [*assigned[name], *({"name": vm, "options": {"state": "absent"}} for vm in purged[name])],
@@ -89,7 +90,10 @@ def plan_fleet(cluster: Cluster) -> Plan:
     plan.variables["vm_fleet_placement"] = placement
     # The hosts of a play get the same result of the planner, but each cluster has its own placement.
     plan.steps[:0] = [Step("placement", placement=placement)] if cluster.others else []
-    return plan
+    waiting = [(vm["name"], name) for name in cluster.off for vm in assigned[name]]
+    plan.vms += [(vm, f"create on {name}") for vm, name in waiting]
+    plan.notes += [] if waiting else waking.off_notes(cluster)
+    return waking.with_wake(cluster, list(dict.fromkeys(name for _vm, name in waiting)), plan)
 
 
 def _taken_uuids(cluster: Cluster, listed: Sequence[Facts]) -> Iterator[str]:
@@ -111,7 +115,7 @@ def in_batches(host: Host) -> bool:
 def _groups(cluster: Cluster) -> list[list[Host]]:
     """Return the hosts that have the same lists of VMs. Usually, these are all hosts."""
     groups: dict[tuple[int, int], list[Host]] = {}
-    for host in cluster.hosts.values():
+    for host in (*cluster.hosts.values(), *cluster.off.values()):
         groups.setdefault((id(host.settings["vms"]), id(host.settings["vm_pools"])), []).append(host)
     return list(groups.values())
 
@@ -140,7 +144,7 @@ def _selected(cluster: Cluster, vms: Sequence[Facts], settings: Facts, origins: 
         (hosts.get(str(vm["name"])) or vm.get("host") or "", {**common, **vm, "listed": vm}) for vm in vms
     ]
     others = [(name, vm) for name, host in cluster.others.items() if host for vm in (*host.vms, *host.settings["vms"])]
-    groups = Selector([*own, *others], cluster.play, hint=" Only listed VMs can be selected.").select(
+    groups = Selector([*own, *others], [*cluster.play, *cluster.off], hint=" Only listed VMs can be selected.").select(
         settings["select"]
     )
     chosen = {id(vm.get("listed")) for group in groups for _host, vm in group}
@@ -161,7 +165,7 @@ def _without_skipped(
     managed, unknown, waiting, silent = [], [], [], cluster.silent
     for vm in (vm for vm in vms if str(vm["name"]) not in recorded):
         name = str(vm["name"])
-        if name not in found and silent and (cluster.outside or vm.get("host") not in cluster.hosts):
+        if name not in found and silent and (cluster.outside or vm.get("host") not in (*cluster.hosts, *cluster.off)):
             unknown.append(name)
         elif found.get(name, origins.host_for(vm)) in closed:
             waiting.append(name)

@@ -32,7 +32,8 @@ class Lists:
         closed = [host.name for host in cluster.hosts.values() if host.in_maintenance]
         pinned = [{**vm, "host": origins.host_for(vm)} for vm in vms]
         # Of this, only the hosts of existing and of absent VMs remain.
-        for host, found in spread(pinned, list(cluster.hosts), existing, (), closed).items():
+        unpinned = [{**vm, "host": None} if vm["host"] in list(cluster.off) else vm for vm in pinned]
+        for host, found in spread(unpinned, list(cluster.hosts), existing, (), closed).items():
             self._hosts |= {str(vm["name"]): host for vm in found}
         for vm in pinned:
             options = {key: value for key, value in (*settings["defaults"].items(), *vm.items()) if value is not None}

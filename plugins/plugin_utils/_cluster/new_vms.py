@@ -30,7 +30,8 @@ def place_new(
 ) -> tuple[dict[str, str], list[str]]:
     """Return the hosts of the missing VMs, and the reasons. Raise ValidationError if one of them fits nowhere.
 
-    `vms` have their defaults, and the hosts that list them as `listed_on`. Existing VMs count as they will be.
+    A host that is off must be switched on first. `vms` have their defaults, and the hosts that list them as
+    `listed_on`. Existing VMs count as they will be.
     """
     wanted = {name: vm for name, vm in vms.items() if vm.get("state") != "absent"}
     gone, new_names = {*purged, *(vms.keys() - wanted.keys())}, {old: new for new, old in renames.items()}
@@ -49,11 +50,11 @@ def place_new(
         if name not in new:
             entries[name] |= _sizes(vm)
             continue
-        some = vm["listed_on"] if len(vm["listed_on"]) < len(cluster.hosts) else ()
+        some = vm["listed_on"] if len(vm["listed_on"]) < len(cluster.hosts) + len(cluster.off) else ()
         pins = [vm["host"]] if vm["host"] else some
         entries[name] = {**_new(vm, found, templates), "name": name, "pinned_to": pins}
     _forget_unoffered([entries[name] for name in new], hosts)
-    result = assign(options_of(cluster, hosts, entries), new, cluster.members)
+    result = assign(options_of(cluster, hosts, entries), new, hosts)
     more = len(result["problems"]) - _SHOWN
     refuse([*result["problems"][:_SHOWN], f"{more} more VMs fit on no host." * (more > 0)])
     explanations = result["explanations"]

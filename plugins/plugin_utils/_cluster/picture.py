@@ -47,8 +47,28 @@ class Host:
 
 
 @dataclass(frozen=True)
+class Power:
+    """What the hosts of a cluster have answered about those that are off on purpose."""
+
+    # The hosts that have a BMC, and whether power saving may use it. In the order of the inventory.
+    bmcs: Mapping[str, bool] = field(default_factory=dict)
+    # The entries of the hosts that are recorded as off and have not answered, and those for which the BMC confirms it.
+    record: Mapping[str, Facts] = field(default_factory=dict)
+    off: Sequence[str] = ()
+    # Hosts that have stored another record.
+    outdated: Sequence[str] = ()
+    # Hosts that answer, although power saving has closed them for VMs.
+    closed: Sequence[str] = ()
+    # Whether any host has a record that counts.
+    is_confirmed: bool = False
+
+
+@dataclass(frozen=True)
 class Cluster:
-    """The `members` of a cluster in the inventory, and the `hosts` among them that have answered, in the same order."""
+    """The `members` of a cluster in the inventory, and the `hosts` among them that have answered, in the same order.
+
+    Hosts that are known to be empty and `off` are no members.
+    """
 
     members: Sequence[str]
     hosts: Mapping[str, Host]
@@ -67,6 +87,9 @@ class Cluster:
     settings_of: Callable[[str], Facts] = lambda _host: {}
     # Hosts of any cluster that were not read, but are known to have no VMs.
     empty: Collection[str] = ()
+    # These have their settings, and `in_play` as their only fact.
+    off: Mapping[str, Host] = field(default_factory=dict)
+    power: Power = field(default_factory=Power)
 
     @property
     def first(self) -> Host:

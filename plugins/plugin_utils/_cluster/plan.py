@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from ...module_utils._core.errors import ValidationError
-from .picture import Cluster, Facts
+from .picture import Cluster, Facts, Power
 
 
 class Step(dict[str, Any]):
@@ -34,6 +34,9 @@ class Plan:
     vms: list[tuple[str, str]] = field(default_factory=list)
     # Public results of the role. Each is a dictionary, and those of all clusters are merged.
     variables: dict[str, Mapping[str, Any]] = field(default_factory=dict)
+    # If set, hosts are switched on by those in the keys, and closed ones return to service. Except in check mode, the
+    # steps do not run then: the file PLANNER_again.yml reads the hosts, and plans again.
+    wake: dict[str, list[str]] | None = None
 
 
 class Report(ValidationError):
@@ -53,6 +56,7 @@ class Reader(Protocol):
     values: Facts
     # The members of the cluster that are in the play, and have not failed before this task.
     active: Sequence[str]
+    power: Power
 
     def preview(self, module: str, **arguments: Any) -> Facts:
         """Return the result of a module, which may have failed. Arguments that are None are omitted."""

@@ -5,20 +5,56 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
-from .picture import Cluster
+from . import waking
+from .picture import Cluster, words_of
 from .plan import Plan, Reader, Step, read_state, refuse
-from .selection import names_by_host, play_selector, selection_of, silence_notes
+from .selection import Selector, names_by_host, play_selector, selection_of, silence_notes
 from .stopping import check_stop
 
 
 def read(host: Reader) -> dict[str, Any]:
-    """Read the VMs of a host, and its quorum."""
-    return read_state(host, "ha")
+    """Read the VMs of a host, and its quorum. A host that is to be started need not answer."""
+    settings = host.settings
+    selection = words_of(settings["select"] or settings["power_vms"])
+    is_selected = settings["power_include_hosts"] and Selector((), [host.name]).hosts(selection)
+    if is_selected and settings["power_state"] == "running" and settings["ha_fence_devices"] and not host.answers():
+        return {"is_down": True}
+    return read_state(host, "ha", *(["placement"] if is_selected and settings["power_state"] == "stopped" else []))
 
 
 def plan_power(cluster: Cluster) -> Plan:
+    """Return the plan. Hosts that are off are started first, and their VMs are planned when they answer."""
+    settings, down = cluster.settings, [name for name, host in cluster.hosts.items() if host.facts.get("is_down")]
+    if settings["power_state"] != "running":
+        return _plan_running_hosts(cluster)
+    selection = selection_of(settings["select"], settings["power_vms"], "kvm_power_vms")[0]
+    wanted = Selector((), [*cluster.off, *down]).hosts(selection) if settings["power_include_hosts"] else []
+    on = replace(cluster, hosts={name: host for name, host in cluster.hosts.items() if name not in down})
+    if not on.hosts:
+        refuse([f"{', '.join(down)}: no host of this run is on, and can reach the BMCs; switch one on by hand."])
+    for name in wanted:
+        if name not in cluster.power.bmcs:
+            refuse([f"{name} does not answer, and has no BMC in kvm_ha_fence_devices; switch it on by hand."])
+        if name in cluster.off and not cluster.off[name].facts["in_play"]:
+            refuse([f"{name} is not part of this run; run the play without --limit."])
+    # A word can name a VM of a host that is still off.
+    return waking.with_wake(on, wanted, Plan() if set(wanted) & set(down) else _plan_running_hosts(on))
+
+
+def _recordable(cluster: Cluster, hosts: list[str]) -> list[str]:
+    """Return the hosts that are certain to stay empty while they are off. All others count as dead then."""
+    if cluster.silent or len(hosts) == len(cluster.hosts):
+        return []
+    closed = [
+        cluster.hosts[name] for name in hosts if name in cluster.power.bmcs and cluster.hosts[name].in_maintenance
+    ]
+    return [host.name for host in closed if not host.vms]
+
+
+def _plan_running_hosts(cluster: Cluster) -> Plan:
     """Return the steps. Each word of the selection is a turn of the start order."""
     settings, selector = cluster.settings, play_selector(cluster)
     state = settings["power_state"]
@@ -39,6 +75,8 @@ def plan_power(cluster: Cluster) -> Plan:
     steps = [Step("stop_vms", vms=vms)] if state != "running" and vms else []
     if state == "stopped":
         check_stop(cluster, hosts)
+        recorded = _recordable(cluster, hosts)
+        steps += [waking.record_step(cluster, recorded, automatic=False)] if recorded else []
         return Plan(
             [*steps, Step("shut_down", hosts)], {}, silence_notes(cluster), [(name, "shut down") for name in hosts]
         )

@@ -11,6 +11,7 @@ from .picture import Cluster
 from .plan import Plan, Reader, read_state
 from .selection import play_selector
 from .tables import table
+from .waking import off_notes
 
 
 def read(host: Reader) -> dict[str, Any]:
@@ -55,4 +56,8 @@ def plan_report(cluster: Cluster) -> Plan:
         ],
     }
     lines = [line for header, rows in tables.items() for line in ("", *table(header, rows))][1:]
-    return Plan(notes=[*lines, *(["", f"Not read: {', '.join(cluster.dead)}."] if cluster.dead else [])])
+    absent = [*([f"Not read: {', '.join(cluster.dead)}."] if cluster.dead else []), *off_notes(cluster)]
+    absent += [
+        f"{name} is on, but takes no VMs until power, provision, or balance runs." for name in cluster.power.closed
+    ]
+    return Plan(notes=[*lines, *(["", *absent] if absent else [])])

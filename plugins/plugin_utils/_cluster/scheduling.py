@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
-from .._placement.model import UNREACHABLE, UP
+from .._placement.model import OFF, UNREACHABLE, UP
 from .._placement.options import validated
 from .._placement.policy import read_policy
 from .picture import ACTIVE, Cluster, Facts, words_of
@@ -40,15 +40,23 @@ def check(settings: Facts) -> Iterator[str]:
 
 
 def host_entries(cluster: Cluster) -> Entries:
-    """Return all members by name. Their tags are their groups in the inventory."""
-    tags: dict[str, list[str]] = {name: [] for name in cluster.members}
+    """Return all members by name, and the hosts that are off. Their tags are their groups in the inventory."""
+    tags: dict[str, list[str]] = {name: [] for name in (*cluster.members, *cluster.off)}
     for group, names in cluster.groups.items():
         for name in tags.keys() & set(names):
             tags[name].append(group)
-    entries: Entries = {name: {"name": name, "tags": tags[name], **_SILENT} for name in cluster.members}
+    entries: Entries = {name: {"name": name, "tags": tags[name], **_SILENT} for name in tags}
     for name, host in cluster.hosts.items():
         if "placement" in host.state:
             entries[name] |= {**host.state["placement"], "state": "maintenance" if host.in_maintenance else UP}
+            # The others wait for its record, and copy its templates.
+            entries[name]["power_management"] = cluster.power.bmcs.get(name, False) and host is not cluster.first
+    for name, host in cluster.off.items():
+        record = cluster.power.record[name]
+        # The hosts that are on know the free space of shared pools.
+        pools = [{**pool, "free": None} if pool["shared"] else pool for pool in record["offer"]["pools"]]
+        is_managed = record["automatic"] and host.facts["in_play"] and cluster.power.bmcs[name]
+        entries[name] |= {**record["offer"], "pools": pools, "state": OFF, "power_management": is_managed}
     return entries
 
 

@@ -118,7 +118,9 @@ def play_selector(cluster: Cluster, bare: Collection[str] = ("tag", "on")) -> Se
     play = cluster.play
     silent = ", ".join([*cluster.silent, *(name for name, host in cluster.others.items() if not host)])
     hint = f" VMs on {silent} were not read." if silent else ""
-    return Selector(((name, vm) for name, host in play.items() if host for vm in host.vms), play, bare, hint)
+    return Selector(
+        ((name, vm) for name, host in play.items() if host for vm in host.vms), [*play, *cluster.off], bare, hint
+    )
 
 
 def selection_of(value: Any, earlier: Any, alias: str) -> tuple[Any, str]:

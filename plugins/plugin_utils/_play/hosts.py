@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import importlib
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from types import ModuleType
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
 from .._cluster.picture import Cluster, Facts, Host
+from . import survey
 from .declarations import PLAYBOOKS, variable_errors
 from .settings import Memory, Settings
 
@@ -78,6 +80,15 @@ class Play:
         is_bare = self.variables(host).get("host_onboarding_result_bare") and role_of(module) != "host_onboarding"
         return not is_bare and self.settings(host, module)["enabled"] is not False
 
+    def is_lost(self, host: str) -> bool:
+        """Return whether the user has told the playbooks not to connect to a host."""
+        settings = self.settings(host, planner_module("power"))
+        # The role that uses these variables reports their mistakes.
+        with suppress(ValidationError):
+            is_retired = settings["retire_unreachable"] and settings["retire_host"] == host
+            return bool(is_retired or settings["ha_state"] == "lost")
+        return False
+
     def check_together(self, module: ModuleType) -> None:
         """Raise ValidationError if the hosts of the cluster do not run the tasks of a role at the same time."""
         waiting = self.active.intersection(self.members(self.host, module)).difference(self.batch)
@@ -102,7 +113,7 @@ class Play:
 
     def clusters(self, module: ModuleType, read: str, results: Mapping[str, str], step: Facts) -> list[Cluster]:
         """Return the picture of each cluster. `read` and `results` are the names of registered variables."""
-        task = self.variables(self.host)[read]["task"]
+        task, number = (self.variables(self.host)[read][key] for key in ("task", "survey"))
         facts = {name: self.variables(name).get(read) or {} for name in self.batch if name in self.active}
         hosts = {
             name: Host(
@@ -114,20 +125,32 @@ class Play:
             for name, found in facts.items()
             if found.get("task") == task and found["enabled"]
         }
-        check_mode, everyone = bool(self._task.check_mode), set(self.all)
         bare = [name for name in facts if self.variables(name).get("host_onboarding_result_bare")]
-        return [
-            Cluster(
+        everyone, answers = set(self.all), survey.read(number)
+        groups = dict.fromkeys(tuple(self.members(name, module)) for name in hosts)
+        all_off = [
+            name for group in groups for name in answers.power(group).off if name in self.active or name not in everyone
+        ]
+
+        def cluster(group: Sequence[str]) -> Cluster:
+            power = answers.power(group)
+            failed = [name for name in group if name in everyone and name not in self.active]
+            off = [name for name in power.off if name in all_off]
+            members = [name for name in group if name not in off]
+            return Cluster(
                 members,
                 {name: hosts[name] for name in members if name in hosts},
                 outside=[name for name in members if name not in everyone],
-                dead=[name for name in members if name in everyone and name not in self.active],
-                check_mode=check_mode,
-                others={name: hosts.get(name) for name in self.all if name not in members},
+                # The records that were read later can contradict those for which a host was skipped.
+                dead=[name for name in members if name in failed or facts.get(name, {}).get("skipped_as_off")],
+                check_mode=bool(self._task.check_mode),
+                others={name: hosts.get(name) for name in self.all if name not in group},
                 step=step,
                 groups=self.variables(self.host)["groups"],
                 settings_of=lambda name: self.settings(name, module),
-                empty=bare,
+                empty=[*bare, *all_off],
+                off={name: Host(name, self.settings(name, module), {"in_play": name in everyone}) for name in off},
+                power=power,
             )
-            for members in dict.fromkeys(tuple(self.members(name, module)) for name in hosts)
-        ]
+
+        return list(map(cluster, groups))

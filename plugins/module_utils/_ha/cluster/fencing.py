@@ -27,10 +27,11 @@ PREFIX = "kvmops-fence-"
 _DEFAULTS = {"fence_ipmilan": {"power_wait": 0}}
 # These agents succeed in a test, but cannot turn off a host.
 _HELPERS = ("fence_kdump", "fence_heuristics_ping")
-_BMCS = ("fence_ipmilan", "fence_redfish", "fence_ilo", "fence_idrac", "fence_imm")
+# These agents report the power of the machine itself. An outlet stays on when its machine shuts down.
+BMCS = ("fence_ipmilan", "fence_redfish", "fence_ilo", "fence_idrac", "fence_imm")
 _SECRETS = {"password", "passwd", "snmp_priv_passwd", "hexadecimal_kg"}
 _IS_OFF, _TIMED_OUT = 2, 124
-_OTHER_MACHINE = "it reports that the host is off, so it controls another machine"
+REPORTS_OFF = "it reports that the host is off, so it controls another machine"
 
 
 def parameters(device: Device) -> dict[str, str]:
@@ -58,7 +59,7 @@ def validate_device(device: Device) -> None:
 def validate_targets(devices: Sequence[Device]) -> None:
     """Raise ValidationError if two hosts have the same BMC or outlet. Its test would succeed for both."""
     for first, second in combinations(devices, 2):
-        has_one_target = first["agent"].startswith(_BMCS) or {"plug", "port"} & set(first["options"])
+        has_one_target = first["agent"].startswith(BMCS) or {"plug", "port"} & set(first["options"])
         is_same = first["agent"] == second["agent"] and parameters(first) == parameters(second)
         if has_one_target and is_same and first["host"] != second["host"]:
             raise ValidationError(
@@ -82,7 +83,7 @@ def probe_devices(host: Hypervisor, layout: Layout, name: str, devices: Sequence
         for number, device in enumerate(own, 1):
             label = f"{number} ({device['agent']})"
             error = call_agent(host, device, node, layout.timeouts.fencing)
-            flags = {"fences": device["agent"] not in _HELPERS, "is_wrong": error == _OTHER_MACHINE}
+            flags = {"fences": device["agent"] not in _HELPERS, "is_wrong": error == REPORTS_OFF}
             yield {**result, "device": label, "level": device["level"], "error": error, **flags}
         # The levels of a host with devices of the collection contain no others.
         for label in other_devices(host, node) if layout.members[name]["nodes"] and not own else ():
@@ -122,7 +123,7 @@ def call_agent(host: Hypervisor, device: Device, node: str, timeout: float, acti
     if code == _TIMED_OUT:
         return f"no answer within {timeout:g} s"
     if values["action"] == "status" and code == _IS_OFF:
-        return _OTHER_MACHINE
+        return REPORTS_OFF
     output = err or out
     for secret in filter(None, (device["secrets"] or {}).values()):
         output = output.replace(str(secret), HIDDEN)

@@ -32,15 +32,19 @@ def cluster_options() -> dict[str, Any]:
     }
 
 
-def module_options() -> dict[str, Any]:
-    """Return the argument spec of kvm_ha_cluster."""
-    device = {
+def device_options() -> dict[str, Any]:
+    """Return the options of a fence device."""
+    return {
         "host": {"type": "str", "required": True},
         "agent": {"type": "str", "required": True},
         "options": {"type": "dict", "default": {}},
         "secrets": {"type": "dict", "no_log": True},
         "level": {"type": "int", "default": 1},
     }
+
+
+def module_options() -> dict[str, Any]:
+    """Return the argument spec of kvm_ha_cluster."""
     exchange = {
         "step": {"type": "str", "choices": ["inspect", "serve", "request", "sign", "install"], "default": "inspect"},
         **{name: {"type": "str", "default": ""} for name in ("cluster_name", "address", "file")},
@@ -58,7 +62,7 @@ def module_options() -> dict[str, Any]:
         "migration_address": {"type": "str"},
         "reserved_memory": {"type": "int", "default": 512},
         "hosts": {"type": "list", "elements": "dict", "default": []},
-        "fence_devices": {"type": "list", "elements": "dict", "default": [], "options": device},
+        "fence_devices": {"type": "list", "elements": "dict", "default": [], "options": device_options()},
         "exchange": {"type": "dict", "default": {}, "options": exchange},
         "key": {"type": "str", "no_log": True},
         "resource_agent": {"type": "str"},

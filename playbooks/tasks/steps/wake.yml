@@ -1,0 +1,46 @@
+---
+# All hosts of the play run this file, also those that are off.
+- name: Switch the hosts on
+  kvmops.datacenter._host_power:
+    phase: switch_on
+    _devices_of: "{{ __kvm_step.switches[inventory_hostname] }}"
+  when: inventory_hostname in __kvm_step.switches
+  any_errors_fatal: true
+
+- name: Wait for the hosts that were switched on
+  when: inventory_hostname in __kvm_step.started and not ansible_check_mode
+  block:
+    - name: Wait until the hosts answer
+      ansible.builtin.wait_for_connection:
+        timeout: "{{ kvm_power_timeout | default(900) }}"
+
+    - name: Wait until libvirt and the storage have started
+      ansible.builtin.command:
+        argv: [timeout, "{{ kvm_power_timeout | default(900) }}", systemctl, is-system-running, --wait]
+      register: __kvm_boot
+      changed_when: false
+      # Early in the boot, systemctl cannot reach systemd.
+      until: __kvm_boot.stdout != '' or __kvm_boot.rc == 124
+      retries: 10
+      failed_when: __kvm_boot.stdout not in ['running', 'degraded']
+
+- name: Find the hosts that are closed for VMs
+  kvmops.datacenter._read:
+    reader: waking.read
+  register: __kvm_return_read
+
+- name: Plan their return to service
+  kvmops.datacenter._plan:
+    planner: waking.plan_return
+    read: __kvm_return_read
+  run_once: true
+  register: __kvm_return_plan
+
+- name: Return them to service
+  ansible.builtin.include_tasks: "{{ __kvm_return_step.file }}"
+  loop: "{{ __kvm_return_plan.steps[inventory_hostname] }}"
+  loop_control:
+    loop_var: __kvm_return_step
+    label: "{{ __kvm_return_step.name }}"
+  vars:
+    __kvm_step: "{{ __kvm_return_step }}"
