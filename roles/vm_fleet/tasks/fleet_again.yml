@@ -13,7 +13,7 @@
 
 - name: Apply the new plan
   ansible.builtin.include_tasks: "{{ __vm_fleet_again_step.file }}"
-  loop: "{{ __vm_fleet_plan.steps[inventory_hostname] }}"
+  loop: "{{ __vm_fleet_steps }}"
   loop_control:
     loop_var: __vm_fleet_again_step
     label: "{{ __vm_fleet_again_step.name }}"

@@ -255,3 +255,13 @@ def test_other_cluster_keeps_its_plan(site, tmp_path):
     lists = {"a": vms("small", memory="64MiB"), "b": vms("three")}
     site.run(f"provision -i {groups}", lists=lists, kvm_vms="{{ lists[kvm_cluster] }}")
     assert (f"{PREFIX}small" in site.names("h1"), site.names("h3")) == (True, [f"{PREFIX}three"])
+
+
+def test_quotas_apply_before_and_after_a_host_is_woken(site):
+    site.run(BALANCE)
+    site.variables["kvm_quotas"] = [{"project": "shop", "vms": 1}]
+    small, large = vms("small", memory="64MiB", project="shop"), vms("three", project="shop")
+    site.run("provision", kvm_vms=small)
+    assert "h3: switch on" in text_of(site.run("provision --check", kvm_vms=small + large))
+    assert "No VM was changed" in text_of(site.run("provision", code=2, kvm_vms=small + large))
+    assert site.names("h3") == []
