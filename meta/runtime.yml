@@ -4,6 +4,7 @@ requires_ansible: ">=2.18.0"
 action_groups:
   kvm:
     - _balloon
+    - _host_power
     - _read
     - _recover
     - _web_console
