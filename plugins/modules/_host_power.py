@@ -20,8 +20,9 @@ options:
       - V(close) keeps VMs away from this host, which must be empty. V(open) ends this.
       - V(shut_down) shuts this host down, if it is closed and empty.
       - V(wait_until_off) and V(switch_on) apply to O(devices).
+      - V(proven) notes that the first of O(devices) has switched this host on.
     type: str
-    choices: [read, record, close, shut_down, wait_until_off, switch_on, open]
+    choices: [read, record, close, shut_down, wait_until_off, switch_on, proven, open]
     required: true
   name:
     description: Inventory name of this host. The action plugin sets it.
@@ -32,7 +33,7 @@ options:
     type: dict
     default: {}
   devices:
-    description: BMCs of other hosts. The action plugin takes those of the hosts in C(_devices_of) from the inventory.
+    description: BMCs of hosts. The action plugin takes those of the hosts in C(_devices_of) from the inventory.
     type: list
     elements: dict
     default: []

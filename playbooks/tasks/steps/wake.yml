@@ -8,21 +8,8 @@
   any_errors_fatal: true
 
 - name: Wait for the hosts that were switched on
+  ansible.builtin.import_tasks: wait_for_boot.yml
   when: inventory_hostname in __kvm_step.started and not ansible_check_mode
-  block:
-    - name: Wait until the hosts answer
-      ansible.builtin.wait_for_connection:
-        timeout: "{{ kvm_power_timeout | default(900) }}"
-
-    - name: Wait until libvirt and the storage have started
-      ansible.builtin.command:
-        argv: [timeout, "{{ kvm_power_timeout | default(900) }}", systemctl, is-system-running, --wait]
-      register: __kvm_boot
-      changed_when: false
-      # Early in the boot, systemctl cannot reach systemd.
-      until: __kvm_boot.stdout != '' or __kvm_boot.rc == 124
-      retries: 10
-      failed_when: __kvm_boot.stdout not in ['running', 'degraded']
 
 - name: Find the hosts that are closed for VMs
   kvmops.datacenter._read:

@@ -62,6 +62,10 @@ def read(host: Reader) -> dict[str, Any]:
     elif host.power.bmcs.get(host.name) and not facts["state"]["vms"]:
         closing = host.preview("_host_power", phase="close")
         facts["obstacle"] = closing["msg"] if closing.get("failed") else ""
+    if host.power.bmcs.get(host.name):
+        facts["is_proven"] = (
+            host.preview("_host_power", phase="proven", _devices_of=[host.name]).get("changed") is False
+        )
     return facts
 
 
@@ -151,6 +155,8 @@ def plan_off(cluster: Cluster) -> Plan:
         else:
             off.append(name)
     notes = [f"{name} is switched off: it has no VMs, and the other hosts suffice." for name in off]
+    unproven = (name for name in off if not cluster.hosts[name].facts.get("is_proven"))
+    notes += [f"{name} is first switched off and on once, to prove that its BMC can start it." for name in unproven]
     notes += [f"{name} stays on: {reason}" for name, reason in reasons.items()]
     plan = Plan([Step("switch_off", host=name) for name in off], notes=[*notes, *waking.off_notes(cluster)])
     plan.changes = [(name, "switch off") for name in off]
@@ -169,5 +175,12 @@ def plan_shutdown(cluster: Cluster) -> Plan:
     reason = "it has got a VM." if host.vms else _obstacle(cluster, host)
     if reason:
         raise ValidationError(f"{name} is not switched off: {reason}")
-    record = waking.record_step(cluster, [name], automatic=True)
-    return Plan([Step("close", [name]), record, Step("shut_down_empty", host=name, witness=cluster.first.name)])
+    roles = {"host": name, "witness": cluster.first.name}
+    # If the trial fails, no run counts on the host.
+    trial = [
+        waking.record_step(cluster, [name], automatic=False),
+        Step("shut_down_empty", None, trial=True, **roles),
+        Step("try_power_on", None, **roles),
+    ]
+    final = [waking.record_step(cluster, [name], automatic=True), Step("shut_down_empty", None, **roles)]
+    return Plan([Step("close", [name]), *([] if host.facts.get("is_proven") else trial), *final])

@@ -24,6 +24,7 @@ from tools.pages import commands
 
 PREFIX = "pwr-"
 RECORD, HOOK = "/var/lib/kvmops-datacenter/hosts-off.json", "/etc/libvirt/hooks/qemu.d/kvmops-maintenance"
+PROOF, AGENT = "/var/lib/kvmops-datacenter/switched-on.json", "/usr/sbin/fence_ipmilan"
 BLANK = {"memory": "640MiB", "disks": [], "nics": [], "state": "running"}
 CHECK, BALANCE, START = commands("power-saving.md", "ansible-playbook -i INVENTORY kvmops.datacenter.")
 (EXAMPLE,) = map(yaml.safe_load, examples("power-saving.md"))
@@ -149,6 +150,23 @@ def test_host_is_emptied_switched_off_and_started(site):
     assert "h3: switch on; return to service" in text_of(site.run(START))
     assert (site.is_closed("h3"), [site.recorded(host) for host in site.lab.hosts]) == (False, [[], [], []])
     assert not changed(site.run(START))
+
+
+def test_first_shutdown_proves_that_the_host_can_be_started(site):
+    """The simulator has no account without the right to switch, so a wrapper of the agent refuses that."""
+    site.lab.exec("h3", "rm", "-f", PROOF)
+    refusal = '[ -n "$1" ] || { t=$(cat); case $t in *action=on*) exit 1;; esac; }'
+    wrapper = f'#!/bin/sh\n{refusal}\necho "$t" | {AGENT}.real "$@"'
+    site.lab.exec("h1", "sh", "-ec", 'mv $0 $0.real; echo "$1" > $0; chmod +x $0', AGENT, wrapper)
+    try:
+        assert "h3: its fence_ipmilan does not work" in text_of(site.run(BALANCE, code=2))
+    finally:
+        site.lab.exec("h1", "mv", f"{AGENT}.real", AGENT)
+    assert "fits on no host" in text_of(site.run("provision", code=2, kvm_vms=vms("three")))
+    for is_first in (True, False):
+        site.run(START)
+        run = site.run(BALANCE)
+        assert ("Switch the host on, as a trial" in run.output, is_on("h3")) == (is_first, False)
 
 
 def test_host_comes_back_on_demand(site):

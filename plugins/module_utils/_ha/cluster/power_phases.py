@@ -16,7 +16,7 @@ from . import power_record
 from .power_switch import plan_switch_on, read_power, wait_until_off
 
 Params = Mapping[str, Any]
-PHASES = ("read", "record", "close", "shut_down", "wait_until_off", "switch_on", "open")
+PHASES = ("read", "record", "close", "shut_down", "wait_until_off", "switch_on", "proven", "open")
 
 
 def run_phase(host: Hypervisor, params: Params, dry_run: bool) -> Outcome:
@@ -39,6 +39,8 @@ def _changes(host: Hypervisor, params: Params) -> list[Change]:
         return plan_switch_on(host, params["devices"])
     if params["phase"] == "record":
         return power_record.plan_record(params["record"])
+    if params["phase"] == "proven":
+        return power_record.plan_proof(params["devices"][0])
     if params["phase"] == "open":
         return power_record.plan_open(host)
     require_system(host)

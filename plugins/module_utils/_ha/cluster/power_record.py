@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
@@ -19,6 +20,7 @@ from ..._system.commands import RunCommands, find_hooks, read_units
 from ..._system.files import WriteFile, changed_file, deleted_files, read_text
 
 RECORD, FORMAT = "/var/lib/kvmops-datacenter/hosts-off.json", 1
+_PROOF = "/var/lib/kvmops-datacenter/switched-on.json"
 _REASON, _TIMER = "power saving", "kvmops-poweroff"
 # A maintenance state, so that all modules and planners keep VMs away. The role host_maintenance has the same rules.
 _HOOK_TEXT = f"""#!/bin/sh
@@ -55,6 +57,12 @@ def plan_record(hosts: Mapping[str, Any]) -> list[Change]:
     """Return the change of the record. An empty one stays, because it contradicts outdated records of other hosts."""
     text = json.dumps({"format": FORMAT, "hosts": hosts}, sort_keys=True) + "\n"
     return [_WriteRecord(**vars(change)) for change in changed_file(RECORD, text)]
+
+
+def plan_proof(device: Mapping[str, Any]) -> list[Change]:
+    """Return the change that notes that a device has switched this host on. It is void for other options."""
+    digest = hashlib.sha256(json.dumps([device["agent"], device["options"]], sort_keys=True).encode()).hexdigest()
+    return list(changed_file(_PROOF, json.dumps({"format": FORMAT, "device": digest}) + "\n", mode=0o600))
 
 
 def is_closed() -> bool:

@@ -162,7 +162,11 @@ def test_bmc_of_another_machine_stops_the_run():
 
 
 def test_host_is_checked_again_before_its_shutdown():
-    plan = power_saving.plan_shutdown(after_moves(step={"host": "h3"}))
-    assert steps_of(plan) == ["close:h3", "record_power", "shut_down_empty"]
+    plan, off = power_saving.plan_shutdown(after_moves(step={"host": "h3"})), ["record_power", "shut_down_empty"]
+    assert steps_of(plan) == ["close:h3", *off, "try_power_on", *off]
+    assert [step["record"]["h3"]["automatic"] for step in plan.steps if "record" in step] == [False, True]
+    proven = after_moves(step={"host": "h3"})
+    proven.hosts["h3"].facts["is_proven"] = True
+    assert steps_of(power_saving.plan_shutdown(proven)) == ["close:h3", *off]
     with pytest.raises(ValidationError, match="it has got a VM"):
         power_saving.plan_shutdown(after_moves({**FULL, "h3": [vm("c", "stopped")]}, step={"host": "h3"}))
