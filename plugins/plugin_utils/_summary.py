@@ -22,6 +22,7 @@ _FAILED = "failed, see above"
 # Steps that only prepare the change after them.
 _BOOKKEEPING = ("record volumes", "record new volumes", "record changes")
 _KINDS = {
+    "_host_update": "packages",
     "kvm_ha_cluster": "cluster",
     "kvm_host_network": "interfaces",
     "kvm_host_trust": "keys and certificates",
