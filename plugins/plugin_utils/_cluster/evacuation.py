@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from .._placement.model import NOT_ON_HOSTS, ON_HOSTS
 from . import scheduling
 from .loop_results import SKIPPED
 from .moves import Choices, Move, check_steps, choose, routes
@@ -18,6 +19,8 @@ from .picture import ACTIVE, Cluster, Facts, Host
 from .plan import Plan, Reader, Step, read_state, refuse
 
 ROLE = "host_maintenance"
+# Soft rules in an upgrade. A migration to an older QEMU can fail, and VMs cannot return from one that stays newer.
+_PREFERENCES = (("older", NOT_ON_HOSTS, 1000), ("newer", NOT_ON_HOSTS, 2), ("updated", ON_HOSTS, 1))
 
 
 def check(settings: Facts) -> Iterator[str]:
@@ -43,27 +46,48 @@ def _record(host: Host) -> Mapping[str, Facts]:
     return (host.state["maintenance"] or {}).get("vms") or {}
 
 
-def _ha_vms(host: Host) -> dict[str, Facts]:
+def ha_vms(host: Host) -> dict[str, Facts]:
     """Return the running VMs with high availability."""
     return {name: vm for name, vm in host.ha.get("vms", {}).items() if vm["state"] != "stopped"}
 
 
+def turn_of(host: Host) -> Facts:
+    """Return the part of a host in an upgrade. It lists the hosts that are `updated`, and by their version of QEMU."""
+    return host.settings["turn"] or {}
+
+
+def _movable(host: Host) -> list[Facts]:
+    """Return the VMs to migrate. Pacemaker restarts those with `migrate: false` on another host."""
+    ha = ha_vms(host)
+    return [vm for vm in host.vms if ha.get(vm["name"], {}).get("migrate", True)]
+
+
+def _left(host: Host) -> set[str]:
+    return {name for name, vm in _record(host).items() if vm["host"] != host.name}
+
+
+def leaving(cluster: Cluster, host: Host) -> Move:
+    """Return what a host migrates when it is taken out of service."""
+    left, turn = _left(host), turn_of(host)
+    shut_down = {vm["name"] for vm in _shut_down(host)} - left
+    vms = [vm for vm in _movable(host) if vm["name"] not in shut_down]
+    common = {"vms": [vm["name"] for vm in vms], "hard": False}
+    rules = [
+        {**common, "name": f"upgrade: {key} hosts", "type": kind, "hosts": turn[key], "priority": priority}
+        for key, kind, priority in _PREFERENCES
+        if turn.get(key)
+    ]
+    targets = [other.name for other in cluster.hosts.values() if other is not host and not other.in_maintenance]
+    return Move(vms, targets, left, rules)
+
+
 def _moves(cluster: Cluster, target: Host) -> dict[str, Move]:
-    """Return what each source migrates. Pacemaker restarts VMs with `migrate: false` on another host."""
-    record = _record(target)
-    left = {name for name, vm in record.items() if vm["host"] != target.name}
-
-    def movable(host: Host) -> list[Facts]:
-        ha = _ha_vms(host)
-        return [vm for vm in host.vms if ha.get(vm["name"], {}).get("migrate", True)]
-
-    others = [host for host in cluster.hosts.values() if host is not target]
-    if not _enters(cluster):
-        sources = [host for host in others if host.settings["return_vms"]]
-        return {h.name: Move([vm for vm in movable(h) if vm["name"] in left], [target.name], left) for h in sources}
-    shut_down = {vm["name"] for vm in _shut_down(target) if vm["name"] not in left}
-    vms = [vm for vm in movable(target) if vm["name"] not in shut_down]
-    return {target.name: Move(vms, [host.name for host in others if not host.in_maintenance], left)}
+    """Return what each source migrates. No VM returns from a newer QEMU."""
+    if _enters(cluster):
+        return {target.name: leaving(cluster, target)}
+    left, excluded = _left(target), {target.name, *turn_of(target).get("newer", ())}
+    sources = [host for host in cluster.hosts.values() if host.name not in excluded and host.settings["return_vms"]]
+    return {h.name: Move([vm for vm in _movable(h) if vm["name"] in left], [target.name], left) for h in sources}
 
 
 def _shut_down(host: Host) -> list[Facts]:
@@ -83,7 +107,12 @@ def plan_checks(cluster: Cluster) -> Plan:
         return Plan()
     if name not in cluster.hosts:
         refuse([f"{name} did not answer, so its VMs cannot be migrated; bring it back, or recover its VMs."])
-    return check_steps(_moves(cluster, cluster.hosts[name]), "return" if cluster.step else "evacuation")
+    host = cluster.hosts[name]
+    # An upgrade evacuates each host, so checks of all destinations would grow with the square of the hosts.
+    is_sparing = turn_of(host) and _enters(cluster)
+    return check_steps(
+        _moves(cluster, host), "return" if cluster.step else "evacuation", cluster if is_sparing else None
+    )
 
 
 def plan_evacuation(cluster: Cluster) -> Plan:
@@ -92,7 +121,7 @@ def plan_evacuation(cluster: Cluster) -> Plan:
     moves = _moves(cluster, target)
     together = choose(cluster, moves)
     chosen = {name: together.of(move) for name, move in moves.items()}
-    refuse(_blocked(cluster, {name: found.problems for name, found in chosen.items()}))
+    refuse(blocked(cluster, {name: found.problems for name, found in chosen.items()}))
     if _enters(cluster):
         return _enter(cluster, target, moves[target.name], together)
     parts: dict[str, dict[str, Any]] = {
@@ -101,19 +130,20 @@ def plan_evacuation(cluster: Cluster) -> Plan:
     return _leave(cluster, target, parts)
 
 
-def _strategy(host: Host, vm: str) -> str:
+def strategy_of(host: Host, vm: str) -> str:
+    """Return what happens to a VM that cannot be migrated."""
     strategies = {str(name): value for name, value in host.settings["strategies"].items()}
     return str(strategies.get(vm, host.settings["strategy"]))
 
 
-def _blocked(cluster: Cluster, problems: Mapping[str, Mapping[str, str]]) -> list[str]:
+def blocked(cluster: Cluster, problems: Mapping[str, Mapping[str, str]]) -> list[str]:
     """Return the error. A VM with high availability cannot be left on a host in standby, and need not return to it."""
     reasons = []
     for name, found in problems.items():
         host = cluster.hosts[name]
         for vm, reason in found.items():
-            strategy = _strategy(host, vm)
-            is_blocked = _enters(cluster) and strategy != "shut_down" if vm in _ha_vms(host) else strategy == "fail"
+            strategy = strategy_of(host, vm)
+            is_blocked = _enters(cluster) and strategy != "shut_down" if vm in ha_vms(host) else strategy == "fail"
             reasons += [reason] if is_blocked else []
     advice = (
         "These VMs cannot be migrated. Correct the reasons, or set host_maintenance_strategies "
@@ -124,10 +154,10 @@ def _blocked(cluster: Cluster, problems: Mapping[str, Mapping[str, str]]) -> lis
 
 def _enter(cluster: Cluster, host: Host, move: Move, chosen: Choices) -> Plan:
     """The state is written before VMs are migrated, so that an interrupted run can be completed or reverted."""
-    record, ha, settings = _record(host), _ha_vms(host), host.settings
+    record, ha, settings = _record(host), ha_vms(host), host.settings
     destinations, problems, result = chosen
     stop = {"state": "stopped", "timeout": settings["timeout"], "force": settings["force"]}
-    power = [{"name": name, **stop} for name in sorted(problems) if _strategy(host, name) == "shut_down"]
+    power = [{"name": name, **stop} for name in sorted(problems) if strategy_of(host, name) == "shut_down"]
     current = {
         vm["name"]: {"host": destinations.get(vm["name"], host.name), "state": record.get(vm["name"], vm)["state"]}
         for vm in host.vms
@@ -168,10 +198,18 @@ def _leave(cluster: Cluster, host: Host, parts: dict[str, dict[str, Any]]) -> Pl
     if host.ha and cluster.step.get("name") != "return":
         # Afterwards, the cluster allows other VMs to return, so all hosts are read again.
         return Plan([*steps, Step("end_standby", own), Step("read_again")], parts)
-    is_complete = bool(host.state["maintenance"]) and not (host.settings["return_vms"] and cluster.silent)
+    found = {vm["name"]: name for name, vm in cluster.vms() if vm["name"] in record}
+    silent = set(cluster.silent) if host.settings["return_vms"] else set()
+    is_missing = silent and any(vm not in found or record[vm]["host"] in silent for vm in _left(host))
+    is_complete = bool(host.state["maintenance"]) and not is_missing
+    stay = [
+        (vm, f"stays on {name}, because {host.name} has an older QEMU")
+        for vm, name in found.items()
+        if name in turn_of(host).get("newer", ())
+    ]
     steps += [
         Step("move", sources),
         Step("power", own if power else []),
         Step("delete_state", own if is_complete else []),
     ]
-    return Plan(steps, parts, changes=[(host.name, "return to service")] if is_complete else [])
+    return Plan(steps, parts, changes=[(host.name, "return to service")] if is_complete else [], vms=stay)

@@ -16,19 +16,32 @@ from .scheduling import host_entries, options_of, vm_entries
 
 
 class Move(NamedTuple):
-    """The `vms` that leave a host for one of the `targets`. `departed` are the names of those that may have left."""
+    """The `vms` that leave a host for one of the `targets`.
+
+    `departed` are the names of those that may have left. `rules` apply in addition to the affinity of the user.
+    """
 
     vms: Sequence[Facts]
     targets: Sequence[str]
     departed: Collection[str]
+    rules: Sequence[Facts] = ()
 
 
-def check_steps(moves: Mapping[str, Move], planner: str) -> Plan:
-    """Return the plan in which the sources check their VMs against each target, before the step of the next planner."""
+def check_steps(moves: Mapping[str, Move], planner: str, cluster: Cluster | None = None) -> Plan:
+    """Return the plan in which the sources check their VMs against each target, before the step of the next planner.
+
+    With `cluster`, a source first checks only the targets that its VMs would get, and the others after a refusal.
+    """
     parts = {
         name: {"names": [vm["name"] for vm in move.vms], "targets": list(move.targets)} for name, move in moves.items()
     }
-    return Plan([Step("check", (name for name, part in parts.items() if all(part.values()))), Step(planner)], parts)
+    sources = [name for name, part in parts.items() if all(part.values())]
+    if cluster is None:
+        return Plan([Step("check", sources), Step(planner)], parts)
+    for name in sources:
+        likely = _assign(cluster, {name: moves[name]}, {}).destinations.values()
+        parts[name]["likely"] = sorted(set(likely)) or parts[name]["targets"]
+    return Plan([Step("check_likely", sources), Step(planner)], parts)
 
 
 class Choices(NamedTuple):
@@ -47,19 +60,27 @@ class Choices(NamedTuple):
 
 def choose(cluster: Cluster, moves: Mapping[str, Move]) -> Choices:
     """Plan the VMs of all sources together. What a target has answered to the check of a source is a filter."""
+    errors = {}
+    for source, move in moves.items():
+        checks = cluster.hosts[source].results["checks"]["results"] if move.vms and move.targets else ()
+        errors[source] = {check[check["ansible_loop_var"]]: check.get("errors", {}) for check in checks}
+    return _assign(cluster, moves, errors)
+
+
+def _assign(cluster: Cluster, moves: Mapping[str, Move], errors: Mapping[str, Facts]) -> Choices:
+    """`errors` are by source, target, and VM."""
     hosts, vms = host_entries(cluster), vm_entries(cluster, moves)
     names, targets = set[str](), {name for move in moves.values() for name in move.targets}
     for source, move in moves.items():
-        checks = cluster.hosts[source].results["checks"]["results"] if move.vms and move.targets else ()
-        errors = {check[check["ansible_loop_var"]]: check.get("errors", {}) for check in checks}
-        targets &= errors.keys() if move.vms else targets
         for name in (vm["name"] for vm in move.vms):
             names.add(name)
-            vms[name]["refusals"] = {host: found[name] for host, found in errors.items() if name in found}
+            vms[name]["refusals"] = {host: e[name] for host, e in errors.get(source, {}).items() if name in e}
     for name in targets:
         # VMs return to a host whose maintenance ends in the same run.
         hosts[name]["state"] = UP
-    result = assign(options_of(cluster, hosts, vms), names, targets)
+    options = options_of(cluster, hosts, vms)
+    rules = [*options["affinity"], *(rule for move in moves.values() for rule in move.rules)]
+    result = assign({**options, "affinity": rules}, names, targets)
     found = result["explanations"]
     problems = {name: _problem(name, found[name]["rejected"]) for name in found if not found[name]["host"]}
     return Choices({name: found[name]["host"] for name in found if name not in problems}, problems, result)

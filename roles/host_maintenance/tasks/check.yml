@@ -10,7 +10,7 @@
   vars:
     __kvm_summary: false
   diff: false
-  loop: "{{ __host_maintenance_plan.hosts[inventory_hostname].targets }}"
+  loop: "{{ __host_maintenance_plan.hosts[inventory_hostname][__host_maintenance_round | default('targets')] }}"
   loop_control:
     loop_var: __host_maintenance_target
   register: __host_maintenance_checks
