@@ -1,0 +1,2 @@
+---
+__cluster_upgrade_turn: "{{ __cluster_upgrade_plan.hosts[inventory_hostname] | default({}) }}"
