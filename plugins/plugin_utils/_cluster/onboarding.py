@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
@@ -117,7 +117,13 @@ def plan_onboarding(cluster: Cluster) -> Plan:
         (name, f"install {', '.join(facts[name]['missing_packages']) or 'incomplete packages'}") for name in installing
     ]
     notes = [f"Check mode cannot show the changes that follow the installation of libvirt on {', '.join(bare)}."]
-    return Plan(steps, parts, notes if bare else [], changes)
+    return Plan(steps, parts, [*(notes if bare else []), *_skipped(cluster, hosts.values())], changes)
+
+
+def _skipped(cluster: Cluster, hosts: Iterable[Host]) -> list[str]:
+    managed = {name for host in hosts for name in host.facts["managed"]}
+    names = [name for name in _remaining(cluster.settings) if name not in managed and name not in cluster.outside]
+    return [f"{', '.join(names)}: skipped, because kvm_manage_hosts is false."] if names and managed else []
 
 
 def _check_retired(cluster: Cluster, retired: str) -> None:

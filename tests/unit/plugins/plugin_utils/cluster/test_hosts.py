@@ -48,6 +48,12 @@ def test_steps_of_the_onboarding(changes, values, expected):
     assert steps_of(onboarding.plan_onboarding(hosts(changes, **values))) == expected
 
 
+def test_hosts_that_are_not_managed_are_named():
+    facts = {name: {**checked(name), "managed": ["h1", "h2"]} for name in ("h1", "h2")}
+    plan = onboarding.plan_onboarding(cluster("host_onboarding", dict.fromkeys(facts, ()), facts=facts))
+    assert plan.notes == ["h3: skipped, because kvm_manage_hosts is false."]
+
+
 def test_problem_of_one_host_stops_all_but_not_a_retirement():
     changes = {"h2": {"problems": [{"check": "disk", "message": "Full."}]}}
     with pytest.raises(ValidationError, match="h2: disk: Full"):
