@@ -97,6 +97,14 @@ def test_selected_hosts_are_rebooted(cluster, updates):
         updates.install(QEMU, hosts=["h1"])
 
 
+def test_update_of_the_cluster_software_ends_with_a_reboot(cluster, updates):
+    with writing(cluster, "h3"):
+        versions = {name: updates.republish(name) for name in ("corosync", "pacemaker")}
+        output = text(run(cluster, UPGRADE, kvm_upgrade_hosts="h3"))
+        assert "packages on h3: update corosync, pacemaker; reboot (corosync, pacemaker)" in output
+        assert {name: updates.versions(name)[2] for name in versions} == versions
+
+
 def test_host_that_does_not_come_back_stops_the_run(cluster, updates):
     updates.publish("2")
     variables = {"kvm_upgrade_packages": PREFIX, "kvm_upgrade_reboot": "always", "kvm_upgrade_timeout": 10}
@@ -141,7 +149,7 @@ def test_each_run_continues_where_the_last_one_was_killed(cluster, updates):
 
         kill(cluster, lambda: cluster.boots() != boots, variables)
         run_lab("stop", "h1")
-        assert "h1 has not answered since an upgrade has rebooted it" in text(run(cluster, UPGRADE, 2, **variables))
+        assert "h1 has not answered since an upgrade has rebooted it" in text(run(cluster, UPGRADE, 4, **variables))
         refused = run(cluster, f"{UPGRADE} --limit=!h1", 2, **variables)
         assert "Without h2, the cluster has 1 of the 2 votes" in text(refused)
         assert is_unchanged(refused)

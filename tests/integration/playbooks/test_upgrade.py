@@ -89,7 +89,14 @@ def test_failures_stop_the_run_until_they_are_corrected(updates, lab):
     assert "stays in maintenance" in message
     assert (updates.versions(), place(lab)) == (["half-configured 2", "1"], [SECOND])
 
-    updates.shell(FIRST, f"rm {FAIL}")
+    updates.shell(FIRST, f"rm {FAIL}; systemctl stop libvirtd.service 'libvirtd*.socket'")
+    try:
+        (message,) = upgrade(code=2, kvm_upgrade_timeout=1).failures()
+    finally:
+        updates.shell(FIRST, "systemctl start libvirtd.service")
+        lab.disconnect(FIRST)
+    assert message.startswith("The verification has failed: The hypervisor 'qemu:///system' is unreachable")
+    assert updates.versions() == ["2", "1"]
     (message,) = upgrade(code=2, kvm_upgrade_verify_command="echo sick; false", kvm_upgrade_timeout=1).failures()
     assert message.startswith("The verification has failed: The verify command ended with code 1: sick.")
     assert (updates.versions(), [updates.has(host, HOOK) for host in HOSTS]) == (["2", "1"], [True, False])

@@ -116,6 +116,7 @@ def update_source(lab, hosts) -> Iterator[Updates]:
     finally:
         shutil.rmtree(updates.folder)
         for host in hosts:
-            files = f"{SOURCE} {HOOK} {RECORD} /var/tmp/{PREFIX}-* /run/*reboot-required /var/lib/apt/lists/*updates-*"
+            files = f"{SOURCE} {HOOK} {RECORD.removesuffix('.json')}* /var/tmp/{PREFIX}-* /run/*reboot-required"
+            files += " /var/lib/apt/lists/*updates-*"
             packages = f"$(dpkg-query --show --showformat='${{Package}} ' '{PREFIX}*')"
             updates.shell(host, f"rm -f {files}; dpkg --force-hold --purge {packages}")
