@@ -109,7 +109,8 @@ def test_failures_stop_the_run_until_they_are_corrected(updates, lab):
 @pytest.mark.usefixtures("vm")
 def test_vm_that_cannot_leave(updates, lab):
     """Its network exists only on the last host, so the first host would be updated before the problem is found."""
-    network = lab.libvirt(SECOND).networkCreateXML(f"<network><name>{PREFIX}</name></network>")
+    network = lab.libvirt(SECOND).networkDefineXML(f"<network><name>{PREFIX}</name></network>")
+    network.create()
     nic = f"<interface type='network'><source network='{network.name()}'/></interface>"
     lab.libvirt(SECOND).defineXML(
         f"<domain type='qemu'><name>{PREFIX}-bound</name><memory>32768</memory><os><type>hvm</type></os>"
