@@ -5,6 +5,7 @@ action_groups:
   kvm:
     - _balloon
     - _host_power
+    - _host_update
     - _read
     - _recover
     - _web_console

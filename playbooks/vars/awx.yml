@@ -113,6 +113,12 @@ __awx_job_templates:
     survey:
       kvm_select: { question_name: "VMs, such as web01, web*, tag_web, or fleet_shop (separated by commas)", type: text }
       kvm_undelete_force: { question_name: Also restore VMs with missing or changed disks, type: multiplechoice, choices: *boolean }
+  upgrade:
+    description: Update the packages of the hosts, one host after the other.
+    survey:
+      kvm_upgrade_hosts: { question_name: Only these hosts, type: multiselect, choices: "{{ groups.kvm_hosts }}" }
+      kvm_upgrade_packages: { question_name: "Only these packages, such as qemu* (separated by commas)", type: text }
+      kvm_upgrade_reboot: { question_name: Reboot, type: multiplechoice, choices: [if_needed, always, never] }
   wait:
     description: Wait until the guests have started.
     survey:

@@ -25,6 +25,16 @@ cluster_networking_check_timeout: "{{ kvm_network_check_timeout | default(60) }}
 cluster_networking_diagram: "{{ kvm_network_diagram | default('') }}"
 cluster_networking_uri: "{{ kvm_uri | default(omit) }}"
 
+cluster_upgrade_hosts: "{{ __kvm_members }}"
+cluster_upgrade_only: "{{ kvm_upgrade_hosts | default([]) }}"
+cluster_upgrade_packages: "{{ kvm_upgrade_packages | default([]) }}"
+cluster_upgrade_reboot: "{{ kvm_upgrade_reboot | default('if_needed') }}"
+cluster_upgrade_refresh: "{{ kvm_upgrade_refresh | default(true) }}"
+cluster_upgrade_verify_command: "{{ kvm_upgrade_verify_command | default('') }}"
+cluster_upgrade_timeout: "{{ kvm_upgrade_timeout | default(1800) }}"
+cluster_upgrade_skip_checks: "{{ kvm_skip_checks | default([]) }}"
+cluster_upgrade_uri: "{{ kvm_uri | default(omit) }}"
+
 ha_watchdog_hosts: "{{ __kvm_members }}"
 ha_watchdog_state: "{{ kvm_ha_state | default('present') }}"
 ha_watchdog_profile: "{{ kvm_ha_profile | default('cautious') }}"

@@ -245,7 +245,7 @@ def _remarks(cluster: Cluster, name: str) -> Iterator[tuple[str, str]]:
 def plan_report(cluster: Cluster) -> Plan:
     """Return what remains to be done, as notes and as lines of the summary."""
     names: dict[str, list[str]] = {}
-    for name, text in (remark for member in cluster.members for remark in _remarks(cluster, member)):
+    for name, text in (remark for member in (*cluster.members, *cluster.off) for remark in _remarks(cluster, member)):
         names.setdefault(text, []).append(name)
     lines = [(", ".join(names[text]), text) for text in names]
     # As `changes` of a host, the summary would cut them off after those of its maintenance.

@@ -23,6 +23,7 @@ from tests.integration.support.lab import SSH, Lab
 from tests.integration.support.marks import memory_pool
 from tests.integration.support.modules import Modules
 from tests.integration.support.records import cleaned
+from tests.integration.support.updates import update_source
 
 # These change the hosts permanently, so the tests of onboarding and networks run them.
 TESTED_ELSEWHERE = {"failover_drill", "ha", "network", "onboard", "retire", "site"}
@@ -226,6 +227,14 @@ def test_evacuate(jobs: Jobs, domain: Any) -> None:
     answers = {"kvm_maintenance_host": FIRST, "kvm_maintenance_strategy": "shut_down"}
     jobs.run("evacuate", answers, FIRST, kvm_shutdown_timeout=1, kvm_force_shutdown=True)
     assert not domain.isActive()
+
+
+def test_upgrade(jobs: Jobs, lab: Lab) -> None:
+    with update_source(lab, [SECOND]) as updates:
+        updates.publish("2")
+        answers = {"kvm_upgrade_hosts": [SECOND], "kvm_upgrade_packages": "t-upgrade*", "kvm_upgrade_reboot": "never"}
+        jobs.run("upgrade", answers, SECOND)
+        assert updates.versions() == ["2"]
 
 
 def test_assign(jobs: Jobs, run_module: Modules) -> None:
