@@ -121,13 +121,21 @@ def plan_evacuation(cluster: Cluster) -> Plan:
     moves = _moves(cluster, target)
     together = choose(cluster, moves)
     chosen = {name: together.of(move) for name, move in moves.items()}
-    refuse(blocked(cluster, {name: found.problems for name, found in chosen.items()}))
+    rejections = {vm: found["rejected"].get(target.name, "") for vm, found in together.result["explanations"].items()}
+    # A VM that a rule keeps from returning is where the user wants it.
+    ruled = {vm: text for vm, text in rejections.items() if text.startswith("affinity")}
+    problems = {
+        name: {vm: found.problems[vm] for vm in found.problems if vm not in ruled} for name, found in chosen.items()
+    }
+    refuse(blocked(cluster, problems))
     if _enters(cluster):
         return _enter(cluster, target, moves[target.name], together)
     parts: dict[str, dict[str, Any]] = {
         name: {"routes": routes(cluster, moves[name], chosen[name].destinations)} for name in moves
     }
-    return _leave(cluster, target, parts)
+    plan = _leave(cluster, target, parts)
+    plan.notes += [f"{vm} does not return to {target.name}, by filter {text}." for vm, text in ruled.items()]
+    return plan
 
 
 def strategy_of(host: Host, vm: str) -> str:

@@ -102,6 +102,12 @@ def test_interrupted_evacuation_is_reverted():
     assert steps_of(plan) == ["write_state:h1", "move:h2,h3", "power:h1", "delete_state:h1"]
 
 
+def test_vm_that_a_rule_excludes_does_not_block_the_return():
+    rules = [{"type": "not_on_hosts", "vms": ["*"], "hosts": ["h1"]}]
+    plan = planned(INTERRUPTED, states=CLOSED, state="active", affinity=rules)
+    assert ("delete_state:h1" in steps_of(plan), " does not return to h1, by filter " in plan.notes[0]) == (True, True)
+
+
 def test_standby_ends_before_the_vms_return():
     states = {"h1": {**CLOSED["h1"], **ha()["h1"]}}
     assert steps_of(planned(INTERRUPTED, states=states, state="active")) == [
