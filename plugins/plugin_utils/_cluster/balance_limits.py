@@ -60,9 +60,10 @@ def _of_lists(cluster: Cluster) -> Iterator[tuple[str, Limit]]:
     pinned = {}
     for names in map(frozenset, hosts.values()):
         for vm in cluster.hosts[min(names)].settings["vms"]:
-            name = str(vm.get("name"))
-            listed[name] = listed[name] | names if name in listed else names
-            pinned.update({name: str(vm["host"])} if vm.get("host") else {})
+            # A running VM keeps its former name until it is restarted.
+            for name in map(str, filter(None, (vm.get("renamed_from"), vm.get("name")))):
+                listed[name] = listed[name] | names if name in listed else names
+                pinned.update({name: str(vm["host"])} if vm.get("host") else {})
     for name, found in listed.items():
         if name in pinned:
             yield name, Limit("host is set in kvm_vms", frozenset([pinned[name]]))

@@ -32,7 +32,7 @@ def free_limit(value: str, total: int, option: str = "min_free") -> int:
     """Return a size, or a percentage of `total`. Raise ValidationError if it is invalid."""
     if value.strip() == "0":
         return 0
-    if "%" not in value:
+    if "%" not in value and not value.strip().isdecimal():
         return parse_size(value, option)
     found = re.fullmatch(r"\s*([0-9]{1,3}(?:\.[0-9]{1,3})?) ?%\s*", value)
     if not found or float(found[1]) > 100:

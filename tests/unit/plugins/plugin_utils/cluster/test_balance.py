@@ -106,6 +106,7 @@ def ha(**vms):
         ({"migration": {"from": "lost", "to": "h1"}}, {}, "interrupted migration"),
         ({}, {"select": "b"}, "not selected"),
         ({}, {"listed": [{"name": "a", "host": "h1"}]}, "host is set in kvm_vms"),
+        ({}, {"listed": [{"name": "z", "renamed_from": "a", "host": "h1"}]}, "host is set in kvm_vms"),
         ({}, {"states": ha(a={"migrate": False})}, "ha.migrate is false"),
         ({}, {"states": ha(a={"held_by": "h1"})}, "held by a task or moved by Pacemaker"),
     ],
@@ -261,7 +262,7 @@ def test_move_of_a_lost_source_counts_as_failed():
         ({"max_moves": -1}, "cluster_balance_max_moves"),
         ({"select": ""}, "cluster_balance_select"),
         ({"min_free": "101%"}, "set 0% to 100%"),
-        ({"min_free": "10"}, "has no unit"),
+        ({"min_free": "10"}, "set 0% to 100%"),
         ({"policy": "even"}, "kvm_policy"),
     ],
 )
