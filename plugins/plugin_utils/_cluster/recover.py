@@ -5,11 +5,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
 from .._placement.requests import assign, homeless
+from .._placement.rules import Contradiction
 from . import scheduling
 from .picture import Cluster, Facts, Host, words_of
 from .plan import Plan, Reader, Step, refuse
@@ -127,14 +128,23 @@ def _destinations(
         else:
             entries[name] = {**entry, "host": lost, "refusals": {} if vm["ha"] else blind}
             free.add(name)
-    result = assign(scheduling.options_of(cluster, hosts, entries), free, [host.name for host in others])
+    result, notes = _assign(scheduling.options_of(cluster, hosts, entries), free, [host.name for host in others])
     for name, found in result["explanations"].items():
         if found["host"]:
             fixed[name] = found["host"]
         else:
             cure = "To choose a host yourself, set its 'host' in kvm_vms."
             problems[name] = f"{homeless('it', found['rejected'])} {cure}"
-    return fixed, problems, scheduling.notes_of(result)
+    return fixed, problems, [*notes, *scheduling.notes_of(result)]
+
+
+def _assign(options: Facts, names: Collection[str], hosts: Sequence[str]) -> tuple[Facts, list[str]]:
+    """Return the result of the planner, and a note. Rules that contradict each other must not keep all VMs down."""
+    try:
+        return assign(options, names, hosts), []
+    except Contradiction as error:
+        soft = [{**rule, "hard": False} for rule in options["affinity"]]
+        return assign({**options, "affinity": soft}, names, hosts), [f"{error} This run treats all rules as soft."]
 
 
 def _notes(records: Facts, lost: str, discard: Sequence[str]) -> list[str]:

@@ -11,9 +11,13 @@ from typing import Any, Generic, TypeVar
 
 from ...module_utils._core.errors import ValidationError
 from .inputs import named, number_of
-from .model import APART, NOT_ON_HOSTS, ON_HOSTS, TOGETHER, Entry, Host, Rule, Vm, names_of
+from .model import APART, NOT_ON_HOSTS, ON_HOSTS, TOGETHER, UNREACHABLE, Entry, Host, Rule, Vm, names_of
 
 Item = TypeVar("Item", Host, Vm)
+
+
+class Contradiction(ValidationError):
+    """No placement can keep all hard rules."""
 
 
 class Names(Generic[Item]):
@@ -47,6 +51,8 @@ def read_rules(entries: Sequence[Entry], hosts: Sequence[Host], vms: Sequence[Vm
     for entry in sorted([*entries, *(entry for vm in vms for entry in _of_ha(vm))], key=_label):
         with named(f"Rule '{_label(entry)}'"):
             rules.append(_rule(entry, host_names, vm_names, warnings))
+    if silent := [host for host in hosts if host.state == UNREACHABLE]:
+        warnings[:] = [f"{text} It may be on {names_of(silent)}." for text in warnings]
     rules = [*_joined([rule for rule in rules if _binds(rule)]), *(rule for rule in rules if not _binds(rule))]
     for rule in rules:
         rule.places.update(vm.host for vm in rule.vms if vm.host)
@@ -55,7 +61,7 @@ def read_rules(entries: Sequence[Entry], hosts: Sequence[Host], vms: Sequence[Vm
             vm.rules.append(rule)
     problems = sorted(set(_contradictions(rules, hosts, vms)))
     if problems:
-        raise ValidationError(f"These rules contradict each other; change one, or make it soft. {' '.join(problems)}")
+        raise Contradiction(f"These rules contradict each other; change one, or make it soft. {' '.join(problems)}")
     return rules
 
 

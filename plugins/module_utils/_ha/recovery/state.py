@@ -35,14 +35,17 @@ class RecordedVm(TypedDict):
 
 def _plain(record: Mapping[str, Any]) -> RecordedVm:
     xml = parse_xml(record["xml"])
-    tags = read_metadata(xml).get("tags", [])
+    stored = read_metadata(xml)
     return RecordedVm(
         name=record["name"],
         uuid=record["uuid"],
         host=record["host"],
         running=record["running"],
         ha=False,
-        needs={**needs_of(xml), "tags": tags},
+        needs={
+            **needs_of(xml),
+            **{key: stored[key] for key in ("tags", "project", "owner", "metadata") if key in stored},
+        },
     )
 
 

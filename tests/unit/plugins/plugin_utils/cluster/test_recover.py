@@ -100,6 +100,12 @@ def test_one_vm_does_not_stop_the_others(given, message):
     assert message in plan.steps[-1]["message"]
 
 
+def test_rules_that_contradict_each_other_do_not_keep_vms_down():
+    plan = plan_recover(cluster(*map(vm, "abcd"), affinity=[{"type": "apart", "vms": ["*"]}]))
+    assert placement(plan) == "a:h1 b:h2 c:h1 d:h2"
+    assert plan.notes[0].endswith("This run treats all rules as soft.")
+
+
 def test_vms_with_local_disks_are_lost_until_they_are_replaced():
     plan = plan_recover(cluster(records={"local": ["a", "b"]}, h1=has("b", "new")))
     assert plan.vms == [("a", "lost with h3, because it is not on shared storage")]
