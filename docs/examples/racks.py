@@ -6,8 +6,8 @@
 
 def filter_rack(vm, host):
     """Return why the host cannot take the VM, or None."""
-    wanted, rack = (entry.get("metadata", {}).get("rack") for entry in (vm, host))
-    return None if wanted in (None, rack) else f"it is in rack {rack}"
+    rack = vm.get("metadata", {}).get("rack")
+    return None if rack is None or f"rack_{rack}" in host["tags"] else f"it is not in rack {rack}"
 
 
 def weight_neighbors(vm, host):

@@ -36,9 +36,13 @@ def place_new(
     wanted = {name: vm for name, vm in vms.items() if vm.get("state") != "absent"}
     gone, new_names = {*purged, *(vms.keys() - wanted.keys())}, {old: new for new, old in renames.items()}
     found = {new_names.get(name, name): entry for name, entry in vm_entries(cluster).items()}
+    closed = {host.name for host in cluster.hosts.values() if host.in_maintenance}
+    waiting = sorted(name for name in wanted.keys() - found.keys() if closed.issuperset(wanted[name]["listed_on"]))
+    skipped = [f"Skipped new VMs that only hosts in maintenance list: {', '.join(waiting)}."] * bool(waiting)
+    wanted = {name: vm for name, vm in wanted.items() if name not in waiting}
     new = wanted.keys() - found.keys()
     if not new and not cluster.settings["affinity"]:
-        return {}, []
+        return {}, skipped
     entries = {name: {**entry, "name": name} for name, entry in found.items() if name not in gone}
     # The memory that is free now would defeat the overcommit, and differ between check mode and the run.
     hosts = {name: {**entry, "memory_available": None} for name, entry in host_entries(cluster).items()}
@@ -52,7 +56,7 @@ def place_new(
             continue
         some = vm["listed_on"] if len(vm["listed_on"]) < len(cluster.hosts) + len(cluster.off) else ()
         pins = [vm["host"]] if vm["host"] else some
-        entries[name] = {**_new(vm, found, templates), "name": name, "pinned_to": pins}
+        entries[name] = {**_new(vm, found, templates), "name": name, "pinned_to": pins, "pinning": _pinning(vm)}
     _forget_unoffered([entries[name] for name in new], hosts)
     result = assign(options_of(cluster, hosts, entries), new, hosts)
     more = len(result["problems"]) - _SHOWN
@@ -60,7 +64,14 @@ def place_new(
     explanations = result["explanations"]
     obvious = [name for name in new if len(hosts) == 1 or wanted[name]["host"]]
     notes = notes_of(result, {name for name in obvious if not explanations[name].get("overbooked")})
-    return {name: explanations[name]["host"] for name in new}, [*notes, *broken_notes(result["broken_rules"])]
+    return {name: explanations[name]["host"] for name in new}, [*skipped, *notes, *broken_notes(result["broken_rules"])]
+
+
+def _pinning(vm: Facts) -> str:
+    """Return why a new VM cannot go to other hosts."""
+    if vm.get("clone_of"):
+        return f"a clone gets the host and, unless it has its own, the tags of its source, which is on {vm['host']}"
+    return f"the VM has 'host: {vm['host']}'" if vm["host"] else "the VM is not in its list"
 
 
 def _current(spec: Facts, options: Facts) -> dict[str, Any]:

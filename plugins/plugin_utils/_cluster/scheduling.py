@@ -97,7 +97,7 @@ def notes_of(result: Facts, omitted: Collection[str] = ()) -> list[str]:
         notes.append(f"{len(names) - _MOST_NOTES} more VMs are placed. Select fewer to see their reasons.")
     if any(found.get("overbooked") for found in placed.values()):
         notes.append("To refuse VMs that fit on no host, set kvm_policy, without overbook.")
-    return [*notes, *(text for text in result["warnings"] if text.startswith("After the loss"))]
+    return [*notes, *result["unmatched"], *(text for text in result["warnings"] if text.startswith("After the loss"))]
 
 
 def _note(name: str, found: Facts) -> str:

@@ -38,7 +38,7 @@ def migration(vm: Vm, host: Host, _policy: Policy) -> str:
 
 def pinning(vm: Vm, host: Host, _policy: Policy) -> str:
     if vm.pins and host.name not in vm.pins:
-        return f"the VM is pinned to {', '.join(sorted(vm.pins))}"
+        return vm.entry.get("pinning") or f"the VM is pinned to {', '.join(sorted(vm.pins))}"
     # After the loss of its host, a VM is started again, and not migrated.
     if vm.origin is None or vm.origin is host or vm.origin.state == "unreachable":
         return ""

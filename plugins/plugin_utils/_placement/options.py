@@ -11,6 +11,7 @@ from typing import Any
 import yaml
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
+from ...module_utils._core.arguments import argument_error
 from ...module_utils._core.errors import ValidationError
 from ...modules.kvm_placement import DOCUMENTATION
 
@@ -23,10 +24,11 @@ def _check_text(options: Mapping[str, Any], spec: Mapping[str, Any], place: str)
         option = spec.get(name, {})
         for number, item in enumerate(value if isinstance(value, list) else [value], 1):
             if isinstance(item, Mapping) and "options" in option:
-                _check_text(item, option["options"], f"{place}{name} {item.get('name', number)}: ")
+                entry = f" {item.get('name', number)}" if isinstance(value, list) else ""
+                _check_text(item, option["options"], f"{place}{name}{entry}: ")
             elif "str" in (option.get("type"), option.get("elements")) and not isinstance(item, str):
                 raise ValidationError(
-                    f"{place}{name} {item!r:.40} is no text; put it in quotes, or give a size its unit."
+                    f"{place}{name} {item!r:.40} is no text; give a size its unit, and put other values in quotes."
                 )
 
 
@@ -54,6 +56,8 @@ def validated(arguments: Mapping[str, Any], label: str = "kvm_placement") -> dic
         raise ValidationError(f"{label}: the policy is neither a name nor a dictionary; set one of them.")
     arguments = _without_unset({**arguments, "policy": {"name": policy} if isinstance(policy, str) else policy})
     _check_text(arguments, SPEC, "")
+    if error := argument_error(SPEC, arguments):
+        raise ValidationError(f"{label}: {error}")
     result = ArgumentSpecValidator(SPEC).validate(arguments)
     if result.error_messages:
         raise ValidationError(f"{label}: {result.error_messages[0].rstrip('.')}.")

@@ -65,13 +65,14 @@ def assign(options: Entry, names: Collection[str], candidates: Collection[str]) 
     """Choose among some hosts for some VMs, new or not. Each that fits has a host in its explanation."""
     policy = read_policy(options.get("policy") or {})
     hosts, vms = read_cluster(options["hosts"], options["vms"], policy)
-    rules = read_rules(options.get("affinity") or (), hosts, vms, [])
+    unmatched: list[str] = []
+    rules = read_rules(options.get("affinity") or (), hosts, vms, unmatched)
     chosen = [vm for vm in vms if vm.name in names]
     put(chosen, None)
     result = _place(chosen, [host for host in hosts if host.name in candidates], policy)
     if policy.ha_reservation and chosen:
         _check_reserve(result, hosts, policy, "warnings")
-    return {**result, "broken_rules": broken_rules(rules)}
+    return {**result, "broken_rules": broken_rules(rules), "unmatched": unmatched}
 
 
 def _merged(result: Result, more: Result) -> Result:

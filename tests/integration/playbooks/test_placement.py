@@ -101,4 +101,4 @@ def test_what_if():
         "h1": "memory: the VM needs 4GiB of memory, and 2GiB is left",
         "h2": "affinity: rule 'web servers' keeps the VM away from web01",
     }
-    assert result["explanations"]["web01"]["rejected"]["h3"] == "rack: it is in rack b"
+    assert result["explanations"]["web01"]["rejected"]["h3"] == "rack: it is not in rack a"

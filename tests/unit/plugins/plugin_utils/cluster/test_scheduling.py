@@ -14,6 +14,7 @@ from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.fleet i
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.migration import plan_migration
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import MEMBERS, OFFER, cluster, settings_of, vm
+from tools.link import ROOT
 
 # h1 has the fewest VMs, and the least room.
 VMS = {
@@ -85,6 +86,28 @@ def test_existing_vms_stay_and_broken_rules_are_named():
     assert plan.notes == ["Rule 'cd' is broken by c, d. Run the playbook balance to repair it."]
 
 
+def test_misspelled_vm_of_a_rule_is_named():
+    plan = provision([NEW], affinity=[{"name": "r", "type": "apart", "vms": ["new", "tag_wbe"]}])
+    assert plan.notes[-1] == "Rule 'r': no VM matches 'tag_wbe'."
+
+
+def test_filter_of_the_manual_finds_racks_as_groups():
+    policy, groups = {"python": str(ROOT / "docs/examples/racks.py")}, {"rack_a": ["h2"]}
+    assert hosts_of(provision([{**NEW, "metadata": {"rack": "a"}}], policy=policy, groups=groups)) == {"new": "h2"}
+
+
+def test_refused_clone_is_explained():
+    with pytest.raises(ValidationError, match="a clone gets the host and, unless it has its own, the tags"):
+        provision([{"name": "copy", "clone_of": "a"}], affinity=[{"type": "apart", "vms": ["tag_web"]}])
+
+
+@pytest.mark.parametrize(("maintenance", "expected"), [(None, {"own": "h1"}), ({"state": "maintenance"}, {})])
+def test_vm_that_only_one_host_lists(maintenance, expected):
+    picture = cluster("vm_fleet", VMS, states={"h1": {"maintenance": maintenance}})
+    picture.hosts["h1"] = replace(picture.first, settings=settings_of("vm_fleet", vms=[{"name": "own"}]))
+    assert hosts_of(plan_fleet(picture)) == expected
+
+
 def test_vm_that_fits_nowhere_is_refused_by_a_policy():
     with pytest.raises(ValidationError) as error:
         provision([HUGE], **STRICT)
@@ -121,7 +144,8 @@ def test_stopped_vms_are_spread():
 @pytest.mark.parametrize(
     ("values", "message"),
     [
-        ({"policy": "even"}, "must be one of: evenly_distributed"),
+        ({"policy": {"nmae": "none"}}, "unknown option 'policy.nmae'; did you mean 'name'?"),
+        ({"policy": "evenly"}, "choose from evenly_distributed"),
         ({"policy": {"filters": ["ram"]}}, "the filter 'ram' does not exist"),
         ({"policy": ["none"]}, "neither a name nor a dictionary"),
         ({"policy": {"python": "/missing.py"}}, "the file /missing.py failed"),

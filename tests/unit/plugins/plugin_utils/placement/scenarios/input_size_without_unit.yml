@@ -7,4 +7,4 @@ given:
   vms:
     - { name: new, memory: 4096 }
 expected:
-  error: "vms new: memory 4096 is no text; put it in quotes, or give a size its unit."
+  error: "vms new: memory 4096 is no text; give a size its unit, and put other values in quotes."
