@@ -31,6 +31,9 @@ releases:
       - Since 54f2657, new disks pass discards, and bypass the page cache on shared and
         block storage. New VMs from a template of Windows 11 get UEFI and a TPM, unless
         you set ``firmware`` and ``tpm``.
+      - Since 54f2657, new VMs go to the host with the lowest load, not to the one with
+        the fewest VMs. For that, set ``kvm_policy`` to ``vm_evenly_distributed``, which
+        counts running VMs. Existing VMs stay where they are.
       deprecated_features:
       - Sizes without a unit, and some names of d43bea4, are deprecated. They work
         until 2.0.0, and the warning names the replacement.
@@ -38,14 +41,15 @@ releases:
       - Automation - use the guests as an inventory, also with ``become``, and run
         the playbooks as job templates in AWX.
       - Everyday work - open consoles in the browser, use the guest agent, clone, rename,
-        protect, and reset VMs, adopt existing ones, and run hooks. Ask ``kvm_placement``
-        where VMs would run.
+        protect, and reset VMs, adopt existing ones, and run hooks.
       - Failures - restart VMs with Pacemaker and fencing, rehearse failovers, and
         recover the VMs of a lost host.
-      - Hosts - install and tune them, exchange keys and certificates, and evacuate
-        or retire them.
+      - Hosts - install and tune them, exchange keys and certificates, update them one
+        after the other, and evacuate or retire them.
       - Networks - manage libvirt networks, security groups, bonds, VLANs, Open vSwitch,
         and VXLAN, with rollback.
+      - Scheduling - place VMs by policy and affinity with an explanation, balance the
+        load, switch idle hosts off, and limit projects and owners with quotas.
       - Storage - manage pools of all libvirt types, volumes, and disk locks. Deleted
         VMs and disks stay in a trash for three days.
       - VMs - create them from templates or ISO images, change them while they run,
