@@ -32,8 +32,8 @@ releases:
         block storage. New VMs from a template of Windows 11 get UEFI and a TPM, unless
         you set ``firmware`` and ``tpm``.
       - Since 54f2657, new VMs go to the host with the lowest load, not to the one with
-        the fewest VMs. For that, set ``kvm_policy`` to ``vm_evenly_distributed``, which
-        counts running VMs. Existing VMs stay where they are.
+        the fewest VMs. The policy ``vm_evenly_distributed`` counts running VMs. Existing
+        VMs stay where they are.
       deprecated_features:
       - Sizes without a unit, and some names of d43bea4, are deprecated. They work
         until 2.0.0, and the warning names the replacement.
