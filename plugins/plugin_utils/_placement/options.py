@@ -12,6 +12,7 @@ import yaml
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ...module_utils._core.arguments import argument_error
+from ...module_utils._core.as_typed import as_typed
 from ...module_utils._core.errors import ValidationError
 from ...modules.kvm_placement import DOCUMENTATION
 
@@ -56,6 +57,8 @@ def validated(arguments: Mapping[str, Any], label: str = "kvm_placement") -> dic
         raise ValidationError(f"{label}: the policy is neither a name nor a dictionary; set one of them.")
     arguments = _without_unset({**arguments, "policy": {"name": policy} if isinstance(policy, str) else policy})
     _check_text(arguments, SPEC, "")
+    # Choices in any case.
+    arguments = as_typed(SPEC, arguments)[0]
     if error := argument_error(SPEC, arguments):
         raise ValidationError(f"{label}: {error}")
     result = ArgumentSpecValidator(SPEC).validate(arguments)

@@ -33,7 +33,7 @@ class Names(Generic[Item]):
     def find(self, words: Sequence[str], missing: list[str]) -> list[Item]:
         """Return the matches in the order of the words. Words without any are added to `missing`."""
         found: dict[Item, None] = {}
-        for word in words:
+        for word in (word if word in self._names else word.strip() for word in words):
             matches = [self._names[word]] if word in self._names else self._tags.get(word)
             if matches is None and set(word) & set("*?["):
                 matches = [item for name, item in self._names.items() if fnmatchcase(name, word)]

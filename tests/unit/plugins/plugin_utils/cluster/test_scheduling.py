@@ -66,6 +66,7 @@ def only_h2(**offer):
             id="defaults of the template",
         ),
         pytest.param({"ha": {"avoid": ["h3", "retired"]}}, {}, "h2", id="ha.avoid"),
+        pytest.param({}, {"affinity": [{"type": "Together", "vms": "new, a"}]}, "h2", id="rule in another spelling"),
         pytest.param({"ha": {"keep_with": "a"}}, {}, "h2", id="ha.keep_with"),
         pytest.param({"tags": "web"}, {"affinity": [{"type": "together", "vms": ["tag_web"]}]}, "h2", id="tags of VMs"),
         pytest.param(
