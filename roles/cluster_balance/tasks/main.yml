@@ -6,7 +6,7 @@
 
 # With an import, a condition of the role that excludes the first host would skip the plan for all hosts.
 - name: Plan
-  ansible.builtin.include_tasks: plan.yml
+  ansible.builtin.import_tasks: plan.yml
 
 - name: Apply the plan
   ansible.builtin.include_tasks: "{{ __cluster_balance_step.file }}"

@@ -29,7 +29,11 @@ def test_order_and_tags_of_site() -> None:
 def test_every_task_passes_the_uri(file: Path) -> None:
     text = file.read_text()
     # Tasks such as "kvm_pool: *pool" use the arguments of another task, and "kvm_pool: "{{ defaults }}"" is no task.
-    calls = re.findall(r'^ +kvmops\.datacenter\.(?:kvm_\w+|_recover|_web_console):(?! [*"])', text, re.MULTILINE)
+    calls = re.findall(
+        r'^ +kvmops\.datacenter\.(?:kvm_\w+|_balloon|_recover|_web_console):(?! [*"])', text, re.MULTILINE
+    )
+    # The only phases of _host_power that use libvirt, and the defaults for all phases of _host_update.
+    calls += re.findall(r"phase: (?:close|shut_down)\n|module_defaults:\n +kvmops\.datacenter\._host_update:", text)
     prefix = file.parts[-3] if file.parts[-4] == "roles" else "kvm"
     # Disk locks are a setting of the machine, whichever URI its pools use.
     uri = "qemu:///system" if file.name == "locks.yml" else f'"{{{{ {prefix}_uri | default(omit) }}}}"'
