@@ -21,7 +21,7 @@ from tests.integration.support.modules import Modules
 from tests.onboarding.support import LAB_VARIABLES, Cluster, commands, examples
 
 VM = "shop-db"
-PREFIXES = ("shop", "web01", "app0", "debian12")
+PREFIXES = ("shop", "web01", "app0", "debian12", "win01", "virtio-win")
 KEY = "/var/lib/kvmops-lab/id_ed25519.pub"
 NEW_GUEST = ("-oStrictHostKeyChecking=no", "-oUserKnownHostsFile=/dev/null", "-oConnectTimeout=120")
 
@@ -102,12 +102,15 @@ def test_create_a_vm(lab: Lab, host: str, tmp_path: Path) -> None:
         "".join(examples("create-vm.md")).replace("192.168.122.", "192.168.101.").replace("~/.ssh/id_ed25519.pub", KEY)
     )
     tasks = yaml.safe_load(text.replace("debian12", TEMPLATE).replace("/bin/bash", "/bin/sh"))
+    drivers = {"pool": "default", "name": "virtio-win.iso", "capacity": "1MiB", "format": "raw"}
+    tasks.insert(0, {"kvmops.datacenter.kvm_volume": drivers})
     (tmp_path / "create.yml").write_text(yaml.safe_dump([{"hosts": host, "gather_facts": False, "tasks": tasks}]))
     run = run_playbook(tmp_path / "create.yml", {})
     assert run.code == 0, run.output
     assert in_guest(host, "ops@192.168.101.5", "id -un") == "ops\n"
     uefi = lab.domain(host, "app02")
     assert (uefi.isActive(), "secure='yes'" in uefi.XMLDesc(0), "<tpm " in uefi.XMLDesc(0)) == (True, True, True)
+    assert "virtio-win.iso" in lab.domain_xml(host, "win01")
     assert lab.domain_xml(host, "app03").count("<hostdev ") == 3
 
 
