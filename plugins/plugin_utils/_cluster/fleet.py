@@ -69,7 +69,13 @@ def plan_fleet(cluster: Cluster) -> Plan:
         lists.add(hosts, managed, origins)
     refuse(_taken_uuids(cluster, listed))
     purged = _purged(cluster, listed)
-    assigned, reasons = lists.assign({name for names in purged.values() for name in names})
+    try:
+        assigned, reasons = lists.assign({name for names in purged.values() for name in names})
+    except ValidationError:
+        if not cluster.power.closed:
+            raise
+        # A host that power saving has left closed may have the room. The run plans again after its return.
+        return waking.with_wake(cluster, [], Plan())
     plan.notes += reasons
     macs = mac_usage({name: host.vms for name, host in cluster.hosts.items()}, listed)
     plan.notes += macs["collisions"]
