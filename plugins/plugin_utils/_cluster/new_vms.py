@@ -47,8 +47,9 @@ def place_new(
     # The memory that is free now would defeat the overcommit, and differ between check mode and the run.
     hosts = {name: {**entry, "memory_available": None} for name, entry in host_entries(cluster).items()}
     spec = member_arguments()
-    templates = {key: value for host in cluster.hosts.values() for key, value in host.state["templates"].items()}
-    templates = {name: _current(spec, options) for name, options in templates.items()}
+    libraries = (host.state["templates"] or {} for host in cluster.hosts.values())
+    known = {name: options for library in libraries for name, options in library.items()}
+    templates = {name: _current(spec, options) for name, options in known.items()}
     for name, options in wanted.items():
         vm = _current(spec, options)
         if name not in new:

@@ -74,7 +74,7 @@ def _obstacle(cluster: Cluster, host: Host, leaving: Sequence[str] = ()) -> str:
     witness, ha, bmcs = cluster.first, host.ha, cluster.power.bmcs
     error = witness.facts.get("bmcs", {}).get(host.name, {"error": "it was not asked"})["error"]
     others = [other for other in cluster.hosts.values() if other.name not in (host.name, *leaving)]
-    unique = set(host.state["templates"]).difference(*(other.state["templates"] for other in others))
+    unique = set(host.state["templates"] or ()).difference(*(other.state["templates"] or () for other in others))
     is_outdated = host.state.get("records", {}).get("missing") or host.state.get("obsolete")
     is_busy = ha and (not ha.get("quorum") or ha["maintenance"] or _is_in_standby(host))
     reasons = {
@@ -86,6 +86,7 @@ def _obstacle(cluster: Cluster, host: Host, leaving: Sequence[str] = ()) -> str:
         host.facts.get("obstacle", ""): host.facts.get("obstacle"),
         "its records differ from its VMs; run the playbook provision.": is_outdated,
         "Pacemaker has no quorum, is in maintenance mode, or has it in standby.": is_busy,
+        "one of its pools cannot be read.": host.state["templates"] is None,
         f"only it has the template {', '.join(sorted(name for name in unique if ':' in name))}.": unique,
         "the other hosts need its vote.": not _keeps_quorum(cluster, [*leaving, host.name]),
     }

@@ -17,7 +17,7 @@ from ..._core.libs import libvirt
 from ..._core.units import KIB
 from ..._libvirt.needs import needs_of
 from ..._libvirt.pool_types import DIRECTORIES, POOL_TYPES
-from ..._storage.usage.image_names import read_mounts, shared_name
+from ..._storage.usage.image_names import Mount, is_on_shared_mount, read_mounts, shared_name
 from ..._storage.usage.named_images import location_of
 from ..._vm.lifecycle.state import VmState
 from ..._xml.xml import parse_xml
@@ -43,8 +43,13 @@ class Offer:
             with suppress(libvirt.libvirtError):
                 tree = parse_xml(pool.XMLDesc(0))
                 name, path = pool.name(), tree.findtext("target/path") or ""
-                is_shared = tree.get("type") in _SHARED_TYPES or bool(path and mounts and shared_name(path, mounts))
-                self._pools[name] = {"name": name, "shared": is_shared, "free": self._free(tree, path)}
+                is_shared = tree.get("type") in _SHARED_TYPES or _is_shared(path, mounts)
+                # The space of a shared pool is the same on all hosts, and a server that hangs must not be asked.
+                self._pools[name] = {
+                    "name": name,
+                    "shared": is_shared,
+                    "free": None if is_shared else self._free(tree, path),
+                }
                 self._directories[path] = name
 
     def _free(self, pool: Any, path: str) -> str | None:
@@ -119,6 +124,10 @@ class Offer:
         for vendor in self._paths("/sys/bus/usb/devices/*/idVendor"):
             with suppress(OSError):
                 yield ":".join(file.read_text("ascii").strip() for file in (vendor, vendor.with_name("idProduct")))
+
+
+def _is_shared(path: str, mounts: list[Mount]) -> bool:
+    return bool(path and mounts) and (is_on_shared_mount(path, mounts) or bool(shared_name(path, mounts)))
 
 
 def _huge_pages(cells: list[Any]) -> dict[str, str]:

@@ -11,6 +11,7 @@ from typing import Any
 
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, libvirt_errors
+from ..._core.libs import libvirt
 from ..._ha.vms.member import read_member
 from ..._libvirt.maintenance import read_maintenance
 from ..._libvirt.record_store import read_store
@@ -49,12 +50,19 @@ def host_state(
     return {**state, **offered, **capacity, **templates, **images, **({"ha": _ha(host)} if "ha" in parts else {})}
 
 
-def _templates(host: Hypervisor) -> dict[str, Any]:
-    """Return the options that each template gives a VM and that matter for its host, also by the bare name."""
+def _templates(host: Hypervisor) -> dict[str, Any] | None:
+    """Return the options that each template gives a VM and that matter for its host, also by the bare name.
+
+    Return None if a pool cannot be read. VMs in other pools can still be managed.
+    """
     from ..._template.library.library import all_templates
 
+    try:
+        templates = all_templates(host)
+    except (libvirt.libvirtError, KvmError, OSError):
+        return None
     found = {}
-    for template in all_templates(host):
+    for template in templates:
         options = {name: template.defaults[name] for name in _NEEDS if name in template.defaults}
         found[template.name] = found[template.label] = {"pool": template.pool, **options}
     return found

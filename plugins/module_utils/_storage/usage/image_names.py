@@ -70,6 +70,12 @@ def mount_of(path: str, mounts: Sequence[Mount]) -> Mount | None:
     return next((mount for mount in mounts if f"{path}/".startswith(f"{mount.point.rstrip('/')}/")), None)
 
 
+def is_on_shared_mount(path: str, mounts: Sequence[Mount]) -> bool:
+    """Return whether a path, as it is written, is on a file system that hosts share. This does not access it."""
+    mount = mount_of(path, mounts)
+    return mount is not None and mount.type not in _LOCAL and not path.startswith("/dev")
+
+
 def shared_name(path: str, mounts: Sequence[Mount]) -> str:
     """Return the name of an image on shared storage, which is the same on all hosts, or "" for a local image."""
     if not path.startswith("/") or _LUN.search(path):

@@ -137,6 +137,20 @@ def test_room_that_the_same_run_frees_counts(change):
     assert hosts_of(provision([{"name": "big", **change}, HUGE], **STRICT))["new"] == "h1"
 
 
+def test_host_that_power_saving_has_left_closed_returns_first():
+    picture = cluster("vm_fleet", VMS, states={"h3": {"maintenance": {"state": "maintenance"}}}, **STRICT)
+    picture.settings["vms"] = [{**NEW, "memory": "50GiB"}]
+    with pytest.raises(ValidationError, match="h3 \\(maintenance"):
+        plan_fleet(picture)
+    assert plan_fleet(replace(picture, power=replace(picture.power, closed=["h3"]))).steps == []
+
+
+def test_pool_that_cannot_be_read_does_not_stop_the_placement():
+    picture = cluster("vm_fleet", VMS, states={"h1": {"templates": None}})
+    picture.settings["vms"] = [NEW]
+    assert hosts_of(plan_fleet(picture)) == {"new": "h3"}
+
+
 def test_stopped_vms_are_spread():
     plan = provision([{"name": f"n{number}", "memory": "14GiB"} for number in range(3)])
     assert sorted(hosts_of(plan).values()) == ["h2", "h3", "h3"]
