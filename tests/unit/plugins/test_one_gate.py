@@ -78,6 +78,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_core/progress.py:progress_in os.unlink",
     },
     "records of the collection in /var/lib": {
+        "module_utils/_host/monitoring/database.py:write os.replace",
         "module_utils/_network/host/trial.py:confirm os.rename",
         "module_utils/_vm/lifecycle/migrated.py:forget_migrated os.unlink",
         "module_utils/_vm/lifecycle/migrated.py:record_migrated write_text",
