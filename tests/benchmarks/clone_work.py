@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Create VMs with linked and full clones of a template or a VM, and copy its image with qemu-img, on a host.
 
-Input: JSON with the common options for kvm_fleet, the image, the path of the copy, the number of turns, and the
-modes of cloning, of which the first is full. Output: JSON with lists of durations in seconds. Each VM is deleted before
-the next one is created, and all data is written to disk before each measurement.
+Input: JSON with the common options for kvm_fleet, the image, the path of the copy, its cache mode, the number of
+turns, and the modes of cloning, of which the first is full. Output: JSON with lists of durations in seconds. Each VM is
+deleted before the next one is created, and all data is written to disk before each measurement.
 """
 
 from __future__ import annotations
@@ -57,9 +57,9 @@ def clone(defaults: dict[str, Any], mode: str) -> float:
     return duration
 
 
-def copy(image: str, target: str) -> float:
+def copy(image: str, target: str, cache: str) -> float:
     """Return the time that qemu-img takes to copy an image."""
-    command = ["qemu-img", "convert", "-f", "qcow2", "-O", "qcow2", image, target]
+    command = ["qemu-img", "convert", "-t", cache, "-f", "qcow2", "-O", "qcow2", image, target]
     duration = seconds(lambda: subprocess.run(command, check=True))
     os.unlink(target)
     return duration
@@ -75,10 +75,10 @@ def main() -> None:
         # The second writer is slowed down by pending writes of the first.
         order = ("alone", "full") if turn % 2 else ("full", "alone")
         for method in (*order, *params["modes"][1:]):
-            duration = (
-                copy(params["image"], params["target"]) if method == "alone" else clone(params["defaults"], method)
-            )
-            durations[method].append(duration)
+            if method == "alone":
+                durations[method].append(copy(params["image"], params["target"], params["cache"]))
+            else:
+                durations[method].append(clone(params["defaults"], method))
     json.dump(durations, sys.stdout)
 
 

@@ -36,9 +36,13 @@ def image(lab: Lab, run_module: Modules, prepared_host: str) -> Iterator[str]:
 
 
 def test_full_clone_of_a_stopped_vm(lab: Lab, image: str, table: Table) -> None:
-    """The whole clone, with its definition and its seed, takes at most 1.1 times as long as qemu-img convert."""
-    times = clone_times(lab, {"clone_of": SOURCE}, image, "full", turns=4)
+    """The whole clone, with its definition and its seed, takes at most 1.1 times as long as qemu-img convert.
+
+    Both bypass the page cache. With its default, qemu-img would not wait for the disk, and its time would vary widely.
+    """
+    times = clone_times(lab, {"clone_of": SOURCE}, image, "full", turns=4, cache="none")
     # Use the fastest run of each method, because other processes may also use the disk.
     copy, full = min(times["alone"]), min(times["full"])
-    table.add(f"qemu-img convert: the disk of a VM with {SIZE // 2**30} GiB of data", copy)
+    table.add(f"qemu-img convert -t none: the disk of a VM with {SIZE // 2**30} GiB of data", copy)
     table.add("a full clone of the stopped VM, on its host", full, f"{full / copy:.2f} x (target 1.1)")
+    assert full <= 1.1 * copy

@@ -79,10 +79,10 @@ def test_import_and_clone(lab: Lab, image_url: str, pools: str, table: Table) ->
 
 
 def clone_times(
-    lab: Lab, defaults: dict[str, Any], image: str, *modes: str, turns: int = RUNS
+    lab: Lab, defaults: dict[str, Any], image: str, *modes: str, turns: int = RUNS, cache: str = "unsafe"
 ) -> dict[str, list[float]]:
     """Return the durations of clones and copies on the host in seconds. They run in turns."""
-    params = {"defaults": defaults, "image": image, "target": COPY, "turns": turns, "modes": modes}
+    params = {"defaults": defaults, "image": image, "target": COPY, "turns": turns, "modes": modes, "cache": cache}
     run(lab, SERVER, "mkdir", "-p", CODE_DIR)
     run(lab, SERVER, "tar", "-xzf", "-", "-C", CODE_DIR, stdin=code_archive())
     script = (HERE / "clone_work.py").read_text(encoding="utf-8")

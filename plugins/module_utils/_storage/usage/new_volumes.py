@@ -82,10 +82,15 @@ def convert_into(
     source_format: str,
     options: Sequence[str] = (),
     launcher: Sequence[str] = (),
+    cache: str = "writeback",
 ) -> None:
-    """Convert an image with qemu-img into a volume that this run has created. `launcher` precedes the command."""
+    """Convert an image with qemu-img into a volume that this run has created. `launcher` precedes the command.
+
+    By default, qemu-img does not flush, so a power failure could damage a copy that counts as complete.
+    """
     _require_created(host, path)
-    host.run([*launcher, "qemu-img", "convert", "-f", source_format, "-O", image_format, *options, source, path])
+    formats = ("-f", source_format, "-O", image_format)
+    host.run([*launcher, "qemu-img", "convert", "-t", cache, *formats, *options, source, path])
 
 
 def back_up_into(host: Hypervisor, domain: Any, paths: Sequence[str], xml: str) -> None:

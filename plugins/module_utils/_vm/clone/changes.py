@@ -36,9 +36,9 @@ from .images import SourceImage, disks_with_data, read_closed, read_image
 from .source import frozen_if_possible, on_source, snapshot_plan
 
 _COPY_SECONDS = 7 * 24 * 3600
-# After a kill, the locks of qemu-img would keep the source from starting, and the next run from cleaning up.
 # These share blocks, or copy on the server. On others, such as ext4, the copy of the kernel is the slower one.
 _OFFLOADING = ("xfs", "btrfs", "zfs", "ocfs2", "nfs4", "ceph", "cifs")
+# After a kill, the locks of qemu-img would keep the source from starting, and the next run from cleaning up.
 _ENDS_WITH_RUN = ("setpriv", "--pdeathsig", "KILL")
 
 
@@ -146,6 +146,15 @@ class _Copy(_Step):
             raise self.changed_meanwhile()
 
 
+def _cache_mode(path: str) -> str:
+    """Bypass the page cache where the storage allows it: that is faster, and leaves the memory to the guests."""
+    try:
+        os.close(os.open(path, os.O_RDONLY | os.O_DIRECT))
+    except OSError:
+        return "writeback"
+    return "none"
+
+
 def _convert(host: Hypervisor, disk: DiskCopy, image: SourceImage, path: str) -> None:
     options = ["-n"]
     # Devices contain old data.
@@ -155,7 +164,7 @@ def _convert(host: Hypervisor, disk: DiskCopy, image: SourceImage, path: str) ->
         offloads = image.format == "qcow2" and mount is not None and mount.type in _OFFLOADING
         options += ["--target-is-zero", *(["-C"] if offloads else [])]
     try:
-        convert_into(host, path, disk.format, image.path, image.format, options, _ENDS_WITH_RUN)
+        convert_into(host, path, disk.format, image.path, image.format, options, _ENDS_WITH_RUN, _cache_mode(path))
     except KvmError as error:
         raise KvmError(
             f"disk {disk.target} was not copied ({str(error).partition(': ')[2].rstrip('.')}); check the free space of "
