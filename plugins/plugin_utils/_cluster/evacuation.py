@@ -16,7 +16,7 @@ from . import scheduling
 from .loop_results import SKIPPED
 from .moves import Choices, Move, check_steps, choose, routes
 from .picture import ACTIVE, Cluster, Facts, Host
-from .plan import Plan, Reader, Step, read_state, refuse
+from .plan import Plan, Reader, Step, check_is_on, read_state, refuse
 
 ROLE = "host_maintenance"
 # Soft rules in an upgrade. A migration to an older QEMU can fail, and VMs cannot return from one that stays newer.
@@ -101,6 +101,7 @@ def plan_checks(cluster: Cluster) -> Plan:
     """Return the VMs that each host checks, with their possible destinations. Other clusters are not changed."""
     name = cluster.settings["host"]
     variable = "host_maintenance_host (kvm_maintenance_host for the playbooks)"
+    check_is_on(cluster, name)
     if name not in cluster.play:
         refuse([f"'{name or ''}' is not a host of this play. Set {variable} to one of: {', '.join(cluster.play)}."])
     if name not in cluster.members:

@@ -15,7 +15,7 @@ from ...filter.network_address import network_address
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._host.check.comparison import cluster_problems
 from .picture import Cluster, Facts, Host
-from .plan import Plan, Reader, Report, Step, read_state, refuse
+from .plan import Plan, Reader, Report, Step, check_is_on, read_state, refuse
 from .stopping import check_stop
 
 ROLE = "host_onboarding"
@@ -127,6 +127,7 @@ def _skipped(cluster: Cluster, hosts: Iterable[Host]) -> list[str]:
 
 
 def _check_retired(cluster: Cluster, retired: str) -> None:
+    check_is_on(cluster, retired)
     if retired in cluster.members and cluster.outside:
         refuse([f"All hosts of the cluster must revoke the access of {retired}. Run the play without --limit."])
     if retired and retired not in cluster.play:

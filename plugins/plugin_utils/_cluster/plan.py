@@ -83,6 +83,11 @@ def refuse(problems: Iterable[str]) -> None:
         raise ValidationError(f"{text} Nothing was changed.")
 
 
+def check_is_on(cluster: Cluster, *names: str) -> None:
+    """Raise ValidationError if the user has named a host that is off on purpose, and therefore in no play."""
+    refuse(f"{name} is switched off, and has no VMs; switch it on first." for name in names if name in cluster.off)
+
+
 def by_hosts(messages: Iterable[tuple[str, str]]) -> list[str]:
     """Return each message once, after the hosts that have reported it."""
     hosts: dict[str, list[str]] = {}

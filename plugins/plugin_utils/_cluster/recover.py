@@ -13,7 +13,7 @@ from .._placement.requests import assign, homeless
 from .._placement.rules import Contradiction
 from . import scheduling
 from .picture import Cluster, Facts, Host, words_of
-from .plan import Plan, Reader, Step, refuse
+from .plan import Plan, Reader, Step, check_is_on, refuse
 
 
 def read(host: Reader) -> dict[str, Any]:
@@ -30,6 +30,7 @@ def read(host: Reader) -> dict[str, Any]:
 def plan_recover(cluster: Cluster) -> Plan:
     """Return the VMs that each host takes over. Raise ValidationError unless the host is known to be off."""
     lost, discard = cluster.settings["recover_host"], words_of(cluster.settings["recover_discard"])
+    check_is_on(cluster, lost)
     if lost not in cluster.play:
         cure = f"add the lost host to the inventory, or choose from {', '.join(cluster.play)}"
         refuse([f"kvm_recover_host: it is not a host of this play; {cure}."])

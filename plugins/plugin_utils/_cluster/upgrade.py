@@ -18,7 +18,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 
 from ...module_utils._core.errors import KvmError, ValidationError
 from .picture import Cluster, Facts, Host, words_of
-from .plan import Plan, Reader, Step, by_hosts, read_state, refuse
+from .plan import Plan, Reader, Step, by_hosts, check_is_on, read_state, refuse
 from .stopping import check_stop
 
 ROLE, REASON = "cluster_upgrade", "upgrade"
@@ -108,8 +108,9 @@ def _may_stop(host: Host) -> bool:
 
 def _problems(cluster: Cluster) -> Iterator[str]:
     hosts = [host for host in cluster.play.values() if host]
+    check_is_on(cluster, *words_of(cluster.settings["only"]))
     for word in words_of(cluster.settings["only"]):
-        if not any(name == word or fnmatchcase(name, word) for name in (*cluster.play, *cluster.members)):
+        if not any(name == word or fnmatchcase(name, word) for name in (*cluster.play, *cluster.members, *cluster.off)):
             yield f"kvm_upgrade_hosts: no host matches '{word}'; choose from {', '.join(cluster.play)}."
     unknown = [set(_found(host)["unknown"]) for host in hosts if "unknown" in _found(host)]
     for word in sorted(set.intersection(*unknown)) if unknown else ():

@@ -10,7 +10,14 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster import power_record
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import fleet, power, power_saving, waking
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import (
+    evacuation,
+    fleet,
+    power,
+    power_saving,
+    recover,
+    waking,
+)
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture import Host, Power
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.survey import Survey
 
@@ -170,3 +177,15 @@ def test_host_is_checked_again_before_its_shutdown():
     assert steps_of(power_saving.plan_shutdown(proven)) == ["close:h3", *off]
     with pytest.raises(ValidationError, match="it has got a VM"):
         power_saving.plan_shutdown(after_moves({**FULL, "h3": [vm("c", "stopped")]}, step={"host": "h3"}))
+
+
+@pytest.mark.parametrize(
+    ("planner", "role", "values"),
+    [
+        (evacuation.plan_checks, "host_maintenance", {"host": "h3"}),
+        (recover.plan_recover, "vm_fleet", {"recover_host": "h3", "recover_discard": None}),
+    ],
+)
+def test_host_that_is_off_is_not_called_unknown(planner, role, values):
+    with pytest.raises(ValidationError, match="h3 is switched off, and has no VMs"):
+        planner(without_h3(role, FULL, **values))
