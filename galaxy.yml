@@ -39,6 +39,7 @@ build_ignore:
   - changelogs/fragments
   - collections
   - conftest.py
+  - deno.json
   - extensions
   - inventories/lab
   - pyproject.toml

@@ -31,6 +31,8 @@ PLAYBOOKS = "tests/integration/playbooks"
 # See tests/integration/support/control_node.py.
 INSTALLED = ("--archive", "--become")
 OLDEST = ("--oldest-ansible", *INSTALLED)
+# For the scripts and styles of the page of the report. deno.json has the settings.
+DENO = ("env", "DENO_NO_UPDATE_CHECK=1", "deno")
 
 
 def shell_scripts(root: Path) -> list[str]:
@@ -55,6 +57,9 @@ def linters(runner: Runner) -> dict[str, list[str]]:
         "antsibull-docs": ["antsibull-docs", "lint-collection-docs", "--plugin-docs", "--skip-rstcheck", "."],
         "antsibull-changelog": ["antsibull-changelog", "lint"],
         "shellcheck": ["shellcheck", "--exclude=SC1091", *shell_scripts(runner.root)],
+        "deno-lint": [*DENO, "lint"],
+        "deno-format": [*DENO, "fmt", "--check"],
+        "deno-types": [*DENO, "check", "--no-remote", "plugins/plugin_utils/_report/page/scripts/main.js"],
         "check-repo": [sys.executable, "-m", "tools.check_repo"],
         "docs-check": [sys.executable, "-m", "tools.docs_check"],
     }
@@ -178,6 +183,7 @@ STAGES: dict[str, Callable[[Runner], Counts]] = {
     "sanity": sanity,
     "unit": tests("tests/unit", "-n", "2"),
     "docs": tests("tests/docs"),
+    "page": tests("tests/page"),
     "lab-down-first": lab("down", names=LABS),
     "lab-up": lab("up", names=LABS),
     "lab-isolation": tests("tests/lab_isolation"),
@@ -211,6 +217,7 @@ EVERYTHING = tuple(name for name in STAGES if name not in {"benchmarks", "faults
 ONLY_IN_FULL_TIER = frozenset(
     {
         "docs",
+        "page",
         "lab-reset",
         "molecule",
         "lab-lifecycle",
@@ -222,7 +229,7 @@ ONLY_IN_FULL_TIER = frozenset(
     }
 )
 QUICK = tuple(name for name in EVERYTHING if name not in ONLY_IN_FULL_TIER)
-WITHOUT_LAB = frozenset({"lint", "sanity", "unit", "docs"})
+WITHOUT_LAB = frozenset({"lint", "sanity", "unit", "docs", "page"})
 EXCLUSIVE = frozenset({"benchmarks"})
 # These start and stop their own labs. Those that use the second lab run beside the others.
 OTHER_LAB = ("networks", "ha", "ha-slow")

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Headless Chromium in the control network of the lab. It is driven over a pipe, with the DevTools protocol."""
+"""Headless Chromium, which is driven over a pipe, with the DevTools protocol."""
 
 from __future__ import annotations
 
@@ -32,9 +32,10 @@ def until(read, seconds=90):
 
 
 class Browser:
-    """One tab."""
+    """One tab. `events` has the events that have arrived until the last command."""
 
     def __init__(self, process):
+        self.events = []
         self._process, self._received, self._calls, self._session = process, b"", 0, {}
         target = self.call("Target.createTarget", url="about:blank")
         self._session = self.call("Target.attachToTarget", flatten=True, **target)
@@ -46,7 +47,7 @@ class Browser:
         self._process.stdin.write(json.dumps(request).encode() + b"\0")
         self._process.stdin.flush()
         while (message := self._message()).get("id") != self._calls:
-            pass
+            self.events.append(message)
         assert "error" not in message or method == "Runtime.evaluate", message
         return message.get("result", {})
 
@@ -88,14 +89,21 @@ class Browser:
 
 
 @contextmanager
-def chromium(home, authority):
-    """Yield a browser that trusts the certificate of an authority. Chromium is installed if it is missing."""
+def chromium(home, authority=None):
+    """Yield a browser. Chromium is installed if it is missing.
+
+    With the certificate of an authority, the browser trusts it, and is in the control network of the lab. Without one,
+    it has no network.
+    """
     oslib.install(oslib.packages(ROOT, "browser"), print)
-    (home / ".pki/nssdb").mkdir(parents=True)
-    for arguments in (["-N", "--empty-password"], ["-A", "-n", "lab", "-t", "C,,", "-i", authority]):
-        subprocess.run(["certutil", "-d", f"sql:{home}/.pki/nssdb", *arguments], check=True)
+    network = ["unshare", "--net"]
+    if authority:
+        network = ["nsenter", f"--net=/run/netns/{NAME}-ctl"]
+        (home / ".pki/nssdb").mkdir(parents=True)
+        for arguments in (["-N", "--empty-password"], ["-A", "-n", "lab", "-t", "C,,", "-i", authority]):
+            subprocess.run(["certutil", "-d", f"sql:{home}/.pki/nssdb", *arguments], check=True)
     script = f"exec chromium {_OPTIONS} --remote-debugging-pipe --user-data-dir=profile 3<&0 4>&1 </dev/null >log 2>&1"
-    command = ["nsenter", f"--net=/run/netns/{NAME}-ctl", "sh", "-c", script]
+    command = [*network, "sh", "-c", script]
     environment = {"HOME": str(home), "PATH": os.environ["PATH"]}
     with subprocess.Popen(command, cwd=home, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         try:

@@ -96,7 +96,7 @@ def start(tmp_path: Path) -> Iterator[Start]:
         (("lab-up", "integration"), ["lab-up", "integration"], []),
         (("lint", "lab-up", "unit", "faults"), ["lab-up", "faults"], ["lint", "unit"]),
         (("lint", "lab-up", "benchmarks"), ["lint", "lab-up", "benchmarks"], []),
-        (EVERYTHING, list(EVERYTHING[4:]), ["lint", "sanity", "unit", "docs"]),
+        (EVERYTHING, list(EVERYTHING[5:]), ["lint", "sanity", "unit", "docs", "page"]),
     ],
 )
 def test_stages_that_run_in_the_background(
