@@ -29,6 +29,10 @@ __awx_job_templates:
     survey:
       kvm_select: { question_name: "VMs, such as web01, web*, or tag_web (separated by commas)", type: text, required: true }
       kvm_console_valid_for: { question_name: Seconds in which a link must be opened, type: integer, min: 1, max: 3600 }
+  drift:
+    description: List what differs from the inventory, and fail if anything does. Changes nothing.
+    survey:
+      kvm_drift_format: { question_name: Format, type: multiplechoice, choices: [text, json] }
   evacuate:
     description: Take a host out of service, or return it.
     survey:

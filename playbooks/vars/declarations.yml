@@ -225,6 +225,27 @@ adopt:
     type: bool
     default: false
 
+drift:
+  kvm_drift_accept:
+    description: Differences that are no [drift](drift.md#accept-a-difference). Each entry has some of the keys `kind`, `name`, `host`, `type`, and
+      `option`.
+    type: list
+    elements: dict
+    options:
+      kind: { type: str, choices: [vm, network, pool, security_group, template, host, cluster] }
+      name: { type: str }
+      host: { type: str }
+      type: { type: str, choices: [changed, missing, unlisted, misplaced, restart] }
+      option: { type: str }
+  kvm_drift_format:
+    description: Format of the output, `text` or `json`.
+    type: str
+    choices: [text, json]
+    default: text
+  kvm_drift_file:
+    description: File on the control node that also gets the result, as JSON.
+    type: str
+
 awx:
   kvm_awx_project_url:
     description: URL of the Git repository with your inventory.

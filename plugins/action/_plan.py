@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -17,6 +17,10 @@ from ..plugin_utils._action import Result
 from ..plugin_utils._cluster import waking
 from ..plugin_utils._cluster.picture import Cluster
 from ..plugin_utils._cluster.plan import Plan, Step, refuse
+from ..plugin_utils._drift import record
+from ..plugin_utils._drift.findings import Unknown
+from ..plugin_utils._drift.plans import planned_changes
+from ..plugin_utils._drift.refusals import without_failed
 from ..plugin_utils._play.declarations import ROOT
 from ..plugin_utils._play.hosts import Play, planner_module, role_of
 from ..plugin_utils._play.results import failure, with_variables
@@ -25,6 +29,19 @@ from ..plugin_utils._play.results import failure, with_variables
 _SHARED = ROOT / "playbooks" / "tasks" / "steps"
 # These planners change no host, not even an outdated record of the hosts that are off.
 _READ_ONLY = ("adopt", "console", "report")
+
+
+def _compared(clusters: list[Cluster], planner: Callable[[Cluster], Plan], role: str) -> Iterator[tuple[Cluster, Plan]]:
+    """Plan for the playbook drift, and record the findings. A refusal only ends this part for its cluster."""
+    for cluster, unknown in map(without_failed, clusters):
+        record.record(entry._replace(name=role) for entry in unknown)
+        try:
+            plan = planner(cluster) if cluster.hosts else Plan()
+        except KvmError as error:
+            record.record(Unknown(host, role, str(error)) for host in cluster.hosts)
+            continue
+        record.record([*plan.findings, *planned_changes(plan.changes)])
+        yield from [(cluster, plan)] if cluster.hosts else ()
 
 
 class ActionModule(ActionBase):
@@ -77,6 +94,9 @@ class ActionModule(ActionBase):
             found.steps[:0] = first
             return found
 
+        if record.ENABLED in task_vars:
+            own = [cluster for cluster in clusters if not step or play.host in cluster.members]
+            return list(_compared(own, getattr(module, function), role_of(module)))
         if step:
             return [(cluster, planner(cluster)) for cluster in clusters if play.host in cluster.members]
 

@@ -17,7 +17,7 @@ options:
     description: What to return in addition.
     type: list
     elements: str
-    choices: [addresses, capacity, ha, images, placement, records, snapshots, templates]
+    choices: [addresses, capacity, ha, images, names, placement, records, snapshots, templates]
     default: []
   records_of:
     description: Also return the VMs that have a record of the host with this inventory name.

@@ -9,7 +9,9 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
+from ..module_utils._core.plan import WITH_VALUES
 from . import _summary
+from ._drift import record
 from ._typed_text import TypedText
 
 Result = dict[str, Any]
@@ -25,11 +27,33 @@ class ModuleAction(ActionBase):
     def run(self, tmp: Any = None, task_vars: Any = None) -> Result:
         """Run the module, and record its changes."""
         super().run(tmp, task_vars)
+        module = (self._task.resolved_action or self._task.action).rpartition(".")[2]
+        if record.ENABLED in (task_vars or {}):
+            return self._compare(module, task_vars)
         result = self.execute(task_vars)
         if (task_vars or {}).get(_summary.ENABLED) and not self.is_preview:
-            module = (self._task.resolved_action or self._task.action).rpartition(".")[2]
             _summary.record(_summary.changes_in(module, self._task.args, result, task_vars["inventory_hostname"]))
         return result
+
+    def _compare(self, module: str, task_vars: Any) -> Result:
+        """Run the module in check mode for the playbook drift, and record the differences in its plan."""
+        from ._drift.plans import findings_in
+        from ._drift.refusals import without_refused
+
+        def run(arguments: Result) -> Result:
+            self._task.args = arguments
+            return self.execute(task_vars)
+
+        self._task.check_mode = True
+        if self.is_preview:
+            result = without_refused(run, self._task.args)
+            # The step for the changes then runs, and records the errors.
+            return {**result, "changed": True} if result.get("errors") else result
+        self._task.environment = [*(self._task.environment or ()), {WITH_VALUES: "1"}]
+        result = without_refused(run, self._task.args)
+        record.record(findings_in(module, self._task.args, result, task_vars["inventory_hostname"]))
+        # The values of the plan can be whole files.
+        return {**result, "changed": False, "plan": []}
 
     def execute(self, task_vars: Any) -> Result:
         """Return the result of the module. Subclasses add the part of the control node."""

@@ -11,6 +11,7 @@ mode and real runs share all other code.
 from __future__ import annotations
 
 import dataclasses
+import os
 import time
 from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -26,6 +27,8 @@ from .names import check_unique
 
 NOW = "now"
 NEXT_BOOT = "next_boot"
+# The playbook drift sets this environment variable. The lines of plans then have the values of diff mode.
+WITH_VALUES = "KVMOPS_PLAN_VALUES"
 
 
 @dataclass(frozen=True)
@@ -60,6 +63,8 @@ class Change:
     """
 
     when: str = NOW
+    # True if the change before this one only activates the changes before it.
+    ends_activation = False
 
     @property
     def room(self) -> Room | None:
@@ -134,8 +139,12 @@ class Plan:
                 raise
             raise type(error)(f"{self.object_name}: {error}") from error
 
-    def lines(self) -> list[dict[str, str]]:
+    def lines(self) -> list[dict[str, Any]]:
         """Return the plan for the result of a module."""
+        if os.environ.get(WITH_VALUES):
+            pairs = zip(self.changes, [*self.changes[1:], Change()])
+            causes = (change for change, following in pairs if not following.ends_activation)
+            return [dict(vars(entry)) for change in causes for entry in change.lines()]
         notes = {pool: f" (cannot be undone: {reason})" for pool, reason in self.no_trash.items() if reason}
         return [{"summary": entry.summary + notes.get(entry.trash, ""), "when": entry.when} for entry in self.entries()]
 

@@ -49,6 +49,10 @@ class _End(DeleteFile):
         return ()
 
 
+class _Activated(_End):
+    ends_activation = True
+
+
 def interrupted_operations() -> list[str]:
     """Return the names of the operations in the journal."""
     return sorted(os.listdir(JOURNAL)) if os.path.isdir(JOURNAL) else []
@@ -64,7 +68,7 @@ def activated(operation: str, changes: Iterable[Change], activation: Change, alw
     files, entry = list(changes), f"{JOURNAL}/{operation}"
     if not (files or always or os.path.exists(entry)):
         return []
-    return [begin(operation), *files, activation, _End(entry)]
+    return [begin(operation), *files, activation, _Activated(entry) if files else _End(entry)]
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
@@ -50,7 +50,6 @@ def read(host: Reader) -> dict[str, Any]:
 
 def plan_fleet(cluster: Cluster) -> Plan:
     """Return the VMs of each host, and what kvm_fleet must know about the other hosts."""
-    existing = {name: [vm["name"] for vm in host.vms] for name, host in cluster.hosts.items()}
     checks = [Step("check"), delete_temporary(cluster.hosts.values(), {})]
     # With quotas, the hosts have planned their VMs before the first step.
     has_quotas = quotas.are_set(cluster)
@@ -58,9 +57,9 @@ def plan_fleet(cluster: Cluster) -> Plan:
     plan.steps[:0], restored = plan_records(cluster)
     recorded = {entry["name"] for entries in restored.values() for entry in entries}
     lists = Lists(cluster)
-    for hosts in _groups(cluster):
+    for hosts in with_same_lists(cluster):
         settings = hosts[0].settings
-        vms = _listed_vms(cluster, settings)
+        vms = listed_vms(cluster, settings)
         listed += vms
         origins = Origins(cluster, vms, settings["defaults"], recorded)
         selected, unknown = origins.without_unknown(_selected(cluster, vms, settings, origins))
@@ -79,19 +78,10 @@ def plan_fleet(cluster: Cluster) -> Plan:
     plan.notes += reasons
     macs = mac_usage({name: host.vms for name, host in cluster.hosts.items()}, listed)
     plan.notes += macs["collisions"]
-    members = sorted([*cluster.members, *cluster.off])
-    # As text, because Ansible would convert each entry for each host. Modules accept JSON for a dictionary.
-    owners, positions = json.dumps(macs["owners"]), {name: n for n, name in enumerate(members)}
-    for name, host in cluster.hosts.items():
-        plan.parts[name] = {
-            "vms": [*assigned[name], *({"name": vm, "options": {"state": "absent"}} for vm in purged[name])],
-            "existing": existing[name],
-            "restored": restored[name],
-            "quotas": has_quotas,
-            "defaults": {"mac_range": host.settings["mac_range"], **({"apply": "restart"} if in_batches(host) else {})},
-            "cluster_macs": {"owners": owners, "hosts": len(positions), "position": positions[name]},
-            "other_hosts": json.dumps(cluster.other_images(name)) if len(cluster.members) > 1 else "",
-        }
+    absent = {name: [{"name": vm, "options": {"state": "absent"}} for vm in vms] for name, vms in purged.items()}
+    plan.parts = parts_of(cluster, {name: [*assigned[name], *absent[name]] for name in cluster.hosts}, macs["owners"])
+    for name, part in plan.parts.items():
+        part.update(restored=restored[name], quotas=has_quotas)
     placement = {name: [vm["name"] for vm in assigned[name]] for name in cluster.hosts}
     plan.variables["vm_fleet_placement"] = placement
     # The hosts of a play get the same result of the planner, but each cluster has its own placement.
@@ -100,6 +90,23 @@ def plan_fleet(cluster: Cluster) -> Plan:
     plan.vms += [(vm, f"create on {name}") for vm, name in waiting]
     plan.notes += [] if waiting else waking.off_notes(cluster)
     return waking.with_wake(cluster, list(dict.fromkeys(name for _vm, name in waiting)), plan)
+
+
+def parts_of(cluster: Cluster, vms: Mapping[str, Sequence[Facts]], mac_owners: Facts) -> dict[str, dict[str, Any]]:
+    """Return the values with which each host calls kvm_fleet for its references in `vms`."""
+    members = sorted([*cluster.members, *cluster.off])
+    # As text, because Ansible would convert each entry for each host. Modules accept JSON for a dictionary.
+    owners, positions = json.dumps(mac_owners), {name: n for n, name in enumerate(members)}
+    return {
+        name: {
+            "vms": vms[name],
+            "existing": [vm["name"] for vm in host.vms],
+            "defaults": {"mac_range": host.settings["mac_range"], **({"apply": "restart"} if in_batches(host) else {})},
+            "cluster_macs": {"owners": owners, "hosts": len(positions), "position": positions[name]},
+            "other_hosts": json.dumps(cluster.other_images(name)) if len(cluster.members) > 1 else "",
+        }
+        for name, host in cluster.hosts.items()
+    }
 
 
 def _taken_uuids(cluster: Cluster, listed: Sequence[Facts]) -> Iterator[str]:
@@ -118,7 +125,7 @@ def in_batches(host: Host) -> bool:
     return bool(int(host.settings["batch_size"].removesuffix("%") or 0))
 
 
-def _groups(cluster: Cluster) -> list[list[Host]]:
+def with_same_lists(cluster: Cluster) -> list[list[Host]]:
     """Return the hosts that have the same lists of VMs. Usually, these are all hosts."""
     groups: dict[tuple[int, int], list[Host]] = {}
     for host in (*cluster.hosts.values(), *cluster.off.values()):
@@ -126,7 +133,7 @@ def _groups(cluster: Cluster) -> list[list[Host]]:
     return list(groups.values())
 
 
-def _listed_vms(cluster: Cluster, settings: Facts) -> list[Facts]:
+def listed_vms(cluster: Cluster, settings: Facts) -> list[Facts]:
     """Return the VMs of the desktop pools, followed by those of the list."""
     if not settings["vm_pools"]:
         return list(settings["vms"])

@@ -14,6 +14,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ...filter.network_address import network_address
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._host.check.comparison import cluster_problems
+from .._drift.findings import Unknown
 from .picture import Cluster, Facts, Host
 from .plan import Plan, Reader, Report, Step, check_is_on, read_state, refuse
 from .stopping import check_stop
@@ -98,7 +99,7 @@ def plan_onboarding(cluster: Cluster) -> Plan:
     hosts = {name: host for name, host in cluster.hosts.items() if "kvm_host_check" in host.facts}
     # Problems of the remaining hosts must not prevent the revocation of a retired one.
     problems = [] if retired else cluster_problems({name: host.facts["kvm_host_check"] for name, host in hosts.items()})
-    if problems:
+    if problems and not cluster.is_drift:
         advice = "Nothing was changed. Correct these problems. If one is harmless, add its check to kvm_skip_checks."
         raise Report([advice, *problems])
     facts = {name: host.facts["kvm_host_check"]["host"] for name, host in hosts.items()}
@@ -117,7 +118,9 @@ def plan_onboarding(cluster: Cluster) -> Plan:
         (name, f"install {', '.join(facts[name]['missing_packages']) or 'incomplete packages'}") for name in installing
     ]
     notes = [f"Check mode cannot show the changes that follow the installation of libvirt on {', '.join(bare)}."]
-    return Plan(steps, parts, [*(notes if bare else []), *_skipped(cluster, hosts.values())], changes)
+    plan = Plan(steps, parts, [*(notes if bare else []), *_skipped(cluster, hosts.values())], changes)
+    plan.findings += [Unknown(name, "preflight", text) for name, text in (line.split(": ", 1) for line in problems)]
+    return plan
 
 
 def _skipped(cluster: Cluster, hosts: Iterable[Host]) -> list[str]:

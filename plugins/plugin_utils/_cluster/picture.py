@@ -90,6 +90,8 @@ class Cluster:
     # These have their settings, and `in_play` as their only fact.
     off: Mapping[str, Host] = field(default_factory=dict)
     power: Power = field(default_factory=Power)
+    # True if the plan is only compared. A planner then continues after problems that do not hide differences.
+    is_drift: bool = False
 
     @property
     def first(self) -> Host:

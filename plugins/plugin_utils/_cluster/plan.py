@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from ...module_utils._core.errors import ValidationError
+from .._drift.findings import Finding
 from .picture import Cluster, Facts, Power
 
 
@@ -37,6 +38,8 @@ class Plan:
     # If set, hosts are switched on by those in the keys, and closed ones return to service. Except in check mode, the
     # steps do not run then: the file PLANNER_again.yml reads the hosts, and plans again.
     wake: dict[str, list[str]] | None = None
+    # For the playbook drift: what no module reports.
+    findings: list[Finding] = field(default_factory=list)
 
 
 class Report(ValidationError):
@@ -104,7 +107,7 @@ def check_previews(cluster: Cluster, *modules: str) -> None:
     results = [(host.name, host.facts.get(module) or {}) for host in cluster.hosts.values() for module in modules]
     refuse(by_hosts((host, result["msg"]) for host, result in results if result.get("failed")))
     deleted = sorted({name for _host, result in results for name in result.get("deleted", ())})
-    if deleted and cluster.dead:
+    if deleted and cluster.dead and not cluster.is_drift:
         dead = ", ".join(cluster.dead)
         refuse(
             [f"{', '.join(deleted)}: a VM of {dead}, which did not answer, may use it; recover or retire {dead} first."]

@@ -16,7 +16,7 @@
   environment:
     # Ubuntu would restart services, such as libvirt-guests.
     NEEDRESTART_SUSPEND: "1"
-  when: not ansible_check_mode and __host_onboarding_install.package_manager == 'apt'
+  when: not ansible_check_mode and __kvm_drift is undefined and __host_onboarding_install.package_manager == 'apt'
 
 - name: Install the packages with dnf
   ansible.builtin.dnf:
@@ -24,4 +24,4 @@
     enablerepo: "{{ __host_onboarding_install.repositories | default([]) }}"
     install_weak_deps: false
     lock_timeout: 600
-  when: not ansible_check_mode and __host_onboarding_install.package_manager == 'dnf'
+  when: not ansible_check_mode and __kvm_drift is undefined and __host_onboarding_install.package_manager == 'dnf'

@@ -7,7 +7,8 @@
   tags: [packages]
 
 - name: Install the packages
-  when: not ansible_check_mode
+  # The playbook drift uses the keyword check_mode, which does not set this variable.
+  when: not ansible_check_mode and __kvm_drift is undefined
   tags: [packages]
   environment:
     DEBIAN_FRONTEND: noninteractive

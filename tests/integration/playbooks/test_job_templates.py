@@ -210,6 +210,13 @@ def test_report(jobs: Jobs, domain: Any) -> None:
     assert domain.name() in job.output
 
 
+def test_drift(jobs: Jobs, domain: Any) -> None:
+    vms = [{"name": NAME, **EMPTY, "memory": "64MiB"}]
+    job = jobs.run("drift", {"kvm_drift_format": "json"}, FIRST, code=2, kvm_manage_hosts=False, kvm_vms=vms)
+    assert "set memory 32MiB -> 64MiB" in job.output
+    assert (job.changed, domain.maxMemory()) == ({FIRST: 0}, 32 * 1024)
+
+
 def test_migrate(jobs: Jobs, lab: Lab, domain: Any) -> None:
     answers = {"kvm_migrate_vms": [domain.name()], "kvm_migrate_destination": [SECOND]}
     jobs.run("migrate", answers, FIRST, SECOND, kvm_migration_options={"encryption": "none"})

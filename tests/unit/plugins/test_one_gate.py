@@ -50,6 +50,7 @@ ALLOWED: dict[str, set[str]] = {
         "plugin_utils/_atomic_download.py:_delete_partial os.unlink",
     },
     "a file on the control node that the user specified as the destination": {
+        "action/_drift.py:_write write_bytes",
         "action/kvm_console.py:_write write_bytes",
         "plugin_utils/_atomic_download.py:commit os.replace",
     },
@@ -59,7 +60,10 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_system/files.py:apply os.replace",
         "module_utils/_system/files.py:apply os.unlink",
     },
-    "temporary files of Ansible on the control node": {"plugin_utils/_summary.py:begin unlink"},
+    "temporary files of Ansible on the control node": {
+        "plugin_utils/_drift/record.py:forget unlink",
+        "plugin_utils/_summary.py:begin unlink",
+    },
     "files of the collection in /run": {
         "module_utils/_core/locks.py:lock_objects open",
         "module_utils/_libvirt/vm_record.py:locked open",

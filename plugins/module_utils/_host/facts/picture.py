@@ -20,7 +20,7 @@ from ..._vm.lifecycle.facts import read_vms
 from .capacity import hardware_facts
 from .offer import Offer
 
-PARTS = ("addresses", "capacity", "ha", "images", "placement", "records", "snapshots", "templates")
+PARTS = ("addresses", "capacity", "ha", "images", "names", "placement", "records", "snapshots", "templates")
 _NEEDS = ("pool", "vcpus", "memory", "cpu", "memory_backing", "numatune", "nics")
 _VM_KEYS = ("name", "state", "uuid", "vcpus", "memory", "template", "fleet", "project", "owner", "tags", "metadata")
 
@@ -39,15 +39,22 @@ def host_state(
         offered = {"placement": offer.of_host()} if offer else {}
         capacity = {"capacity": hardware_facts(host.connection)} if "capacity" in parts else {}
         templates = {"templates": _templates(host)} if "templates" in parts else {}
+        names = {"names": _names(host.connection)} if "names" in parts else {}
     vms = read_vms(host, None, "addresses" in parts, True, "snapshots" in parts, offer.of_vm if offer else None)
     vms = [vm for vm in vms if vm["name"] not in records.get("obsolete", ())]
     state = {
         **records,
+        **names,
         "vms": [_summary(vm) for vm in vms if vm["state"] != "absent"],
         "maintenance": read_maintenance(host),
     }
     images = {"images_in_use": own_shared_images(host)} if "images" in parts else {}
     return {**state, **offered, **capacity, **templates, **images, **({"ha": _ha(host)} if "ha" in parts else {})}
+
+
+def _names(connection: Any) -> dict[str, list[str]]:
+    objects = {"network": connection.listAllNetworks(), "pool": connection.listAllStoragePools()}
+    return {kind: sorted(each.name() for each in found) for kind, found in objects.items()}
 
 
 def _templates(host: Hypervisor) -> dict[str, Any] | None:

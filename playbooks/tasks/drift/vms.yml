@@ -1,0 +1,11 @@
+---
+- name: Compare the options of the VMs
+  ansible.builtin.import_role:
+    name: kvmops.datacenter.vm_fleet
+    tasks_from: fleet.yml
+    rolespec_validate: false
+  vars:
+    __vm_fleet_plan: "{{ __kvm_drift_plan }}"
+    __vm_fleet_title: Compare the options of the VMs
+    __vm_fleet_vms: "{{ __vm_fleet_part.vms }}"
+    __vm_fleet_turn: all
