@@ -6,6 +6,7 @@ action_groups:
     - _balloon
     - _host_power
     - _host_update
+    - _monitoring
     - _read
     - _recover
     - _web_console

@@ -76,5 +76,15 @@
   hosts: kvm_hosts
   gather_facts: false
   tasks:
+    - name: Remove the monitoring of the retired host
+      kvmops.datacenter._monitoring:
+        state: absent
+        name: "{{ inventory_hostname }}"
+        uri: "{{ kvm_uri | default(omit) }}"
+      vars:
+        __kvm_summary: true
+      when: >-
+        inventory_hostname == kvm_retire_host and kvm_monitoring | default(none) is not none and not kvm_retire_unreachable | default(false) | bool
+
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

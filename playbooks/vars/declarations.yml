@@ -190,6 +190,11 @@ snapshots:
     type: int
     default: 30
 
+history:
+  kvm_monitoring:
+    description: '`true` records the [history and the events](monitoring.md) of a host, and `false` removes the services.'
+    type: bool
+
 consoles:
   kvm_web_console:
     description: '`true` installs the [web console](console.md) on a host, and `false` removes it.'

@@ -23,6 +23,8 @@ __web_console_enabled: "{{ kvm_web_console | default(none) is not none }}"
 web_console_ca_directory: "{{ kvm_ca_directory | default('~/.local/share/kvmops/ca') }}/{{ kvm_cluster | default('kvm_hosts') }}"
 web_console_clients: "{{ kvm_console_clients | default(kvm_management_addresses | default([]) or ['0.0.0.0/0', '::/0']) }}"
 
+__monitoring_enabled: "{{ kvm_monitoring | default(none) is not none }}"
+
 template_library_catalog: "{{ kvm_image_catalog | default(kvm_image_catalogue) | default([]) }}"
 template_library_peer_uris: >-
   {{ __kvm_members | map('extract', hostvars) | selectattr('kvm_peer_uri', 'defined') | items2dict('inventory_hostname', 'kvm_peer_uri') }}

@@ -91,6 +91,12 @@ host_onboarding_ca_host: "{{ kvm_ca_host | default('localhost') }}"
 host_onboarding_ca_generation: "{{ kvm_ca_generation | default(1) }}"
 host_onboarding_uri: "{{ kvm_uri | default(omit) }}"
 
+monitoring_hosts: "{{ __kvm_members }}"
+monitoring_active: "{{ kvm_monitoring | default(true) }}"
+monitoring_history_size: "{{ kvm_history_size | default('256MiB') }}"
+monitoring_metrics_directory: "{{ kvm_metrics_directory | default('/var/lib/prometheus/node-exporter') }}"
+monitoring_uri: "{{ kvm_uri | default(omit) }}"
+
 storage_hosts: "{{ __kvm_members }}"
 storage_pools: "{{ kvm_pools | default([]) }}"
 storage_check: "{{ kvm_check_storage | default(true) }}"

@@ -31,6 +31,8 @@ _SOURCE = re.compile(r"Inventory variable C\((kvm_\w+)\)\.")
 _MIN_SIMILARITY = 0.8
 # Variables of the inventory plugin that are similar to a declared one. A guest can be a hypervisor itself.
 _GUEST_VARIABLES = ("kvm_template",)
+# Many inventories have their own variables with these prefixes, such as monitoring_host.
+_COMMON_PREFIXES = ("backup", "monitoring")
 
 
 def roles() -> list[str]:
@@ -79,7 +81,8 @@ def inventory_options() -> Options:
 def misspelled_variables(names: Collection[str]) -> Iterator[tuple[str, str]]:
     """Yield each variable that is similar to a variable of the collection, with the name of the latter."""
     allowed = (*deprecated.VARIABLES, *(_GUEST_VARIABLES if "kvm_uuid" in names else ()))
-    for prefix, options in {PLAYBOOKS: inventory_options(), **{role: role_options(role) for role in roles()}}.items():
+    of_roles = {role: role_options(role) for role in roles() if role not in _COMMON_PREFIXES}
+    for prefix, options in {PLAYBOOKS: inventory_options(), **of_roles}.items():
         known = [name.removeprefix(f"{prefix}_") for name in options]
         for name in sorted(name for name in names if name.startswith(f"{prefix}_")):
             if name not in options and name not in allowed:

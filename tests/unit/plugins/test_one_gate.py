@@ -66,6 +66,8 @@ ALLOWED: dict[str, set[str]] = {
     },
     "files of the collection in /run": {
         "module_utils/_core/locks.py:lock_objects open",
+        "module_utils/_host/monitoring/sampler.py:_replace os.replace",
+        "module_utils/_host/monitoring/sampler.py:_replace write_text",
         "module_utils/_libvirt/vm_record.py:locked open",
     },
     "records of VMs on shared storage; modules restore state files from them inside `with unused(...)`": {

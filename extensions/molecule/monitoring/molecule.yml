@@ -1,0 +1,3 @@
+---
+# Starts the sampler and the event service on a host.
+{}
