@@ -40,7 +40,7 @@ build_ignore:
   - collections
   - conftest.py
   - deno.json
-  - extensions
+  - extensions/molecule
   - inventories/lab
   - pyproject.toml
   - tests

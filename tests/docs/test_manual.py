@@ -54,10 +54,11 @@ def test_reference(command: str, option: str) -> None:
 
 def test_archive_has_only_the_collection(tmp_path: Path) -> None:
     root = install(tmp_path).joinpath(*NAMESPACE)
-    directories = {"changelogs", "docs", "inventories", "meta", "playbooks", "plugins", "roles"}
+    directories = {"changelogs", "docs", "extensions", "inventories", "meta", "playbooks", "plugins", "roles"}
     files = {"CHANGELOG.md", "FILES.json", "LICENSE", "MANIFEST.json", "README.md", "requirements.txt"}
     assert {path.name for path in root.iterdir()} == directories | files
     assert {path.name for path in (root / "meta").iterdir()} == {path.name for path in (ROOT / "meta").iterdir()}
+    assert [path.name for path in (root / "extensions").iterdir()] == ["eda"]
     assert not list(root.rglob("__pycache__"))
 
 
