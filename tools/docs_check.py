@@ -91,9 +91,10 @@ def excerpt_problems(root: Path, text: str) -> Iterator[str]:
 
 
 def exists(root: Path, name: str) -> bool:
-    """Return whether kvmops.datacenter.NAME is a plugin, role, playbook, or action group."""
+    """Return whether kvmops.datacenter.NAME is a plugin, role, playbook, rulebook, or action group."""
     plugins = (root / "plugins" / plugin_type / f"{name}.py" for plugin_type in PLUGIN_TYPES)
-    others = (root / "roles" / name, root / "playbooks" / f"{name}.yml")
+    eda = (root / "extensions/eda" / file for file in (f"plugins/event_source/{name}.py", f"rulebooks/{name}.yml"))
+    others = (root / "roles" / name, root / "playbooks" / f"{name}.yml", *eda)
     return any(path.exists() for path in (*plugins, *others))
 
 
