@@ -30,7 +30,7 @@ __all__ = ["monitored"]
 
 SERVER, DIRECTORY = "h3", "/var/tmp/t-prometheus"
 FILES = ROOT / "roles" / "monitoring" / "files"
-RULE_TESTS = ROOT / "tests" / "integration" / "playbooks" / "alert_tests.yml"
+RULE_TESTS = ROOT / "tests" / "integration" / "support" / "alert_tests.yml"
 EXPORTER = "prometheus-node-exporter"
 _INSTALL = "apt-get update; DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends"
 _GET = "import sys, urllib.request; print(urllib.request.urlopen(sys.argv[1]).read().decode())"

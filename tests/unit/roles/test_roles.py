@@ -74,7 +74,7 @@ def test_expressions_convert_text_to_the_type_of_the_option(role: str) -> None:
     files = [
         yaml.safe_load(file.read_text())
         for folder in ("tasks", "vars")
-        for file in (ROOT / "roles" / role / folder).iterdir()
+        for file in (ROOT / "roles" / role / folder).glob("*.yml")
     ]
     texts = list(expressions(files))
     types = {
