@@ -7,6 +7,7 @@ action_groups:
     - _host_power
     - _host_update
     - _monitoring
+    - _overview
     - _read
     - _recover
     - _web_console

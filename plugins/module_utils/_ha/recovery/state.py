@@ -105,6 +105,15 @@ def own_records(host: Hypervisor) -> dict[str, Any]:
     return {"outdated": has_outdated_records(host), "missing": missing}
 
 
+def indexed_vms(store: Store, name: str) -> list[Mapping[str, Any]] | None:
+    """Return the VMs in the index of a host, or None if it has none. Unlike `records_of`, this needs no quorum."""
+    if not store.index_file(name).exists():
+        return None
+    index = store.index(name)
+    records = filter(None, map(store.read, index["vms"]))
+    return [*(_plain(record) for record in records if record["host"] == name), *({"name": vm} for vm in index["local"])]
+
+
 def is_fenced(host: Hypervisor, status: Status, node: str) -> bool:
     """Return whether a node is offline, and the cluster has fenced it."""
     state = status.nodes.get(node)

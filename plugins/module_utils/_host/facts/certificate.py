@@ -18,12 +18,13 @@ def certificate_days(host: Hypervisor) -> int | None:
     """Return the whole days until the certificate or that of its authority expires, or None if it is unknown."""
     for directory in DIRECTORIES if host.is_local else ():
         if os.path.exists(f"{directory}/server-cert.pem"):
-            days = [_days(host, f"{directory}/{name}-cert.pem") for name in ("server", "ca")]
+            days = [days_left(host, f"{directory}/{name}-cert.pem") for name in ("server", "ca")]
             return None if None in days else min(day for day in days if day is not None)
     return None
 
 
-def _days(host: Hypervisor, path: str) -> int | None:
+def days_left(host: Hypervisor, path: str) -> int | None:
+    """Return the whole days until the certificate in a file expires, or None if it cannot be read."""
     # With env, a missing program is an exit code, and does not end the module.
     code, output, _error = host.run_unchecked(["env", "openssl", "x509", "-in", path, "-noout", "-enddate"])
     if code:

@@ -43,7 +43,7 @@ class Offer:
             with suppress(libvirt.libvirtError):
                 tree = parse_xml(pool.XMLDesc(0))
                 name, path = pool.name(), tree.findtext("target/path") or ""
-                is_shared = tree.get("type") in _SHARED_TYPES or _is_shared(path, mounts)
+                is_shared = is_shared_pool(tree.get("type"), path, mounts)
                 # The space of a shared pool is the same on all hosts, and a server that hangs must not be asked.
                 self._pools[name] = {
                     "name": name,
@@ -126,7 +126,10 @@ class Offer:
                 yield ":".join(file.read_text("ascii").strip() for file in (vendor, vendor.with_name("idProduct")))
 
 
-def _is_shared(path: str, mounts: list[Mount]) -> bool:
+def is_shared_pool(pool_type: str, path: str, mounts: list[Mount]) -> bool:
+    """Return whether other hosts can have the same pool."""
+    if pool_type in _SHARED_TYPES:
+        return True
     return bool(path and mounts) and (is_on_shared_mount(path, mounts) or bool(shared_name(path, mounts)))
 
 

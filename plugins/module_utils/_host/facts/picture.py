@@ -49,7 +49,7 @@ def host_state(
         "maintenance": read_maintenance(host),
     }
     images = {"images_in_use": own_shared_images(host)} if "images" in parts else {}
-    return {**state, **offered, **capacity, **templates, **images, **({"ha": _ha(host)} if "ha" in parts else {})}
+    return {**state, **offered, **capacity, **templates, **images, **({"ha": ha_facts(host)} if "ha" in parts else {})}
 
 
 def _names(connection: Any) -> dict[str, list[str]]:
@@ -99,7 +99,7 @@ def _summary(vm: dict[str, Any]) -> dict[str, Any]:
     }
 
 
-def _ha(host: Hypervisor) -> dict[str, Any]:
+def ha_facts(host: Hypervisor) -> dict[str, Any]:
     """Return the cluster of a host with its votes. If Pacemaker does not answer, only `node` and `error` are set."""
     member = read_member(host)
     if member is None:

@@ -30,7 +30,7 @@ def read_host(host: Hypervisor) -> tuple[dict[str, Any], list[str]]:
     connection = host.connection
     with libvirt_errors(f"{host.uri}: read the status of the host"):
         facts = {
-            **_software(connection),
+            **software_facts(connection),
             **capabilities_facts(connection.getCapabilities()),
             **hardware_facts(connection),
         }
@@ -42,7 +42,7 @@ def read_host(host: Hypervisor) -> tuple[dict[str, Any], list[str]]:
     return facts, pool_warnings + network_warnings
 
 
-def _software(connection: Any) -> dict[str, Any]:
+def software_facts(connection: Any) -> dict[str, Any]:
     return {
         "hostname": connection.getHostname(),
         "hypervisor": connection.getType(),

@@ -309,9 +309,9 @@ def own_shared_images(host: Hypervisor) -> list[str] | None:
     return read_image_use(host, with_records=False).shared_images()
 
 
-def read_image_use(host: Hypervisor, with_records: bool = True) -> ImageUse:
+def read_image_use(host: Hypervisor, with_records: bool = True, refresh: bool = True) -> ImageUse:
     """Return the current users of all images of a host."""
-    use = ImageUse(host, read_pools(host))
+    use = ImageUse(host, read_pools(host, refresh))
     # Unchanged XML is not parsed again in the same run.
     parsed: dict[str, NamedImages] = host.cached("named images", dict)
 

@@ -37,17 +37,20 @@ class PoolFiles:
     hidden: bool = False
 
 
-def read_pools(host: Hypervisor) -> dict[str, PoolFiles]:
-    """Return the pools of a host by name. Pools that are undefined meanwhile are skipped."""
-    pools = (_unless_undefined(host, pool) for pool in host.connection.listAllStoragePools())
+def read_pools(host: Hypervisor, refresh: bool = True) -> dict[str, PoolFiles]:
+    """Return the pools of a host by name. Pools that are undefined meanwhile are skipped.
+
+    libvirt stops a pool whose refresh fails. Without `refresh`, nothing changes, but volumes can be outdated.
+    """
+    pools = (_unless_undefined(host, pool, refresh) for pool in host.connection.listAllStoragePools())
     return {pool.name: pool for pool in pools if pool is not None}
 
 
-def _unless_undefined(host: Hypervisor, pool: Any) -> PoolFiles | None:
-    return lookup_or_none(lambda _name: _read_pool(host, pool), pool.name(), NO_STORAGE_POOL)
+def _unless_undefined(host: Hypervisor, pool: Any, refresh: bool) -> PoolFiles | None:
+    return lookup_or_none(lambda _name: _read_pool(host, pool, refresh), pool.name(), NO_STORAGE_POOL)
 
 
-def _read_pool(host: Hypervisor, pool: Any) -> PoolFiles:
+def _read_pool(host: Hypervisor, pool: Any, refresh: bool) -> PoolFiles:
     tree, active = parse_xml(pool.XMLDesc(0)), bool(pool.isActive())
     name, directory = pool.name(), tree.findtext("target/path") or ""
     is_directory = tree.get("type") in DIRECTORIES
@@ -60,7 +63,8 @@ def _read_pool(host: Hypervisor, pool: Any) -> PoolFiles:
         return PoolFiles(name, directory, active, {}, {}, hidden=is_directory)
     # libvirt rejects a refresh while it builds a volume. The last known state is used then.
     with suppress(libvirt.libvirtError):
-        pool.refresh()
+        if refresh:
+            pool.refresh()
     volumes = list(volumes_in(pool, all_volumes(pool)))
     links = {
         volume.path: Link(volume.backing.path, volume.backing.format) if volume.backing else None for volume in volumes

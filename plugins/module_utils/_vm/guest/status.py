@@ -32,7 +32,7 @@ def add_status(host: Hypervisor, vms: Sequence[Facts], options: Mapping[str, Any
 
         for name, statistics in read_statistics(host, active, options["interval"]).items():
             active[name]["status"]["statistics"] = statistics
-    agents = _Agents(host, [name for name, vm in active.items() if vm["state"] == "running"], options["timeout"])
+    agents = Agents(host, [name for name, vm in active.items() if vm["state"] == "running"], options["timeout"])
     for name, guest in agents.read_guests(options["applications"]).items() if options["guest"] else ():
         active[name]["status"]["guest"] = guest.facts
     domains = {name: domain for name in active if options["addresses"] and (domain := host.domain(name)) is not None}
@@ -47,7 +47,7 @@ def _add_addresses(vm: Facts, found: Addresses) -> None:
     vm["status"]["addresses"] = {nic["name"]: list(found.get(nic.get("mac"), ())) for nic in vm.get("nics", ())}
 
 
-class _Agents:
+class Agents:
     """The agents of running guests. Each is asked in one round only. `silent` are those without an answer."""
 
     def __init__(self, host: Hypervisor, running: Sequence[str], seconds: float) -> None:

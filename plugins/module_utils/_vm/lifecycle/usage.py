@@ -33,7 +33,7 @@ from .state import VmState, read_domain
 Use = dict[str, Any]
 _KEYS = ("project", "owner")
 _MEMORY = MemorySize("memory")
-_DISKS = "devices/disk[not(@device) or @device='disk' or @device='lun'][not(readonly)]"
+DISKS = "devices/disk[not(@device) or @device='disk' or @device='lun'][not(readonly)]"
 _DIRECTIONS = ("inbound", "outbound")
 
 
@@ -167,9 +167,10 @@ class Meter:
         return max(rates) if rates and all(rates) else None
 
     def _disks(self, state: VmState | None, tree: Any) -> list[tuple[str, int | None]]:
-        return [(Disk.name_at(node), self._size(state, node)) for node in tree.xpath(_DISKS)]
+        return [(Disk.name_at(node), self.disk_size(state, node)) for node in tree.xpath(DISKS)]
 
-    def _size(self, state: VmState | None, disk: Any) -> int | None:
+    def disk_size(self, state: VmState | None, disk: Any) -> int | None:
+        """Return the virtual size of a disk, or None if it cannot be read."""
         path, image_format = path_of(self.host, disk), format_of(disk) or "raw"
         image = self.context.image_of(path)
         if image in self.sizes:
@@ -188,7 +189,7 @@ class Meter:
                 return volume.capacity
         if state:
             tree: Any = state.live if state.active else state.config
-            for node in (node for node in tree.xpath(_DISKS) if path_of(self.host, node) == path):
+            for node in (node for node in tree.xpath(DISKS) if path_of(self.host, node) == path):
                 with suppress(libvirt.libvirtError):
                     return int(self.host.connection.lookupByName(state.name).blockInfo(target_of(node))[0])
         return self._size_of_file(path, image_format)
