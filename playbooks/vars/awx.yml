@@ -83,9 +83,10 @@ __awx_job_templates:
       kvm_recover_host: *host
       kvm_recover_host_is_off: { question_name: I have made sure that the host is off, type: multiplechoice, choices: *boolean, default: "false" }
   report:
-    description: Show hosts, networks, storage pools, and VMs.
+    description: Show what needs attention, the capacity, and all hosts, networks, storage pools, and VMs.
     survey:
       kvm_only_hosts: { question_name: Only these hosts, type: multiselect, choices: "{{ groups.kvm_hosts }}" }
+      kvm_report_drift: { question_name: Also compare with the inventory, type: multiplechoice, choices: *boolean, default: "false" }
   retire:
     description: Remove a host from the datacenter.
     survey:

@@ -220,6 +220,41 @@ consoles:
     type: str
     default: ~/.cache/kvmops/consoles
 
+report:
+  kvm_report_dir:
+    description: Directory on the control node for the files of the [report](report.md). With only `kvm_report_formats`, it is `~/.cache/kvmops/report`.
+    type: str
+  kvm_report_formats:
+    description: 'The files to write: `text`, `json`, `csv`, and `html`. With only `kvm_report_dir`, all are written.'
+    type: raw
+  kvm_report_drift:
+    description: Add the [drift](drift.md) to the report. This takes as long as the playbook `site` in check mode.
+    type: bool
+    default: false
+  kvm_report_screenshots:
+    description: Add the screens of at most 200 VMs to the JSON and the HTML file.
+    type: bool
+    default: true
+  kvm_report_pool_percent:
+    description: Percentage of use from which a pool needs attention.
+    type: int
+    default: 85
+  kvm_report_warning_days:
+    description: A pool that will be full in fewer days needs attention, and so does a certificate that expires.
+    type: int
+    default: 30
+  kvm_report_snapshot_days:
+    description: Age in days from which a snapshot is old.
+    type: int
+    default: 30
+  kvm_report_timeout:
+    description: Maximum time in seconds for each source on a host. The report names those that take longer.
+    type: int
+    default: 60
+  kvm_datacenter:
+    description: Name of the data center of a cluster. The default is the group that has the group of the cluster as a child, if there is only one.
+    type: str
+
 adopt:
   kvm_adopt_dest:
     description: Directory on the control node to which the playbook `adopt` writes the inventory.

@@ -1,20 +1,41 @@
 ---
+# A host that does not answer stays in the play until the end, so that the report is also written if none answers.
 - name: Read the hosts
   kvmops.datacenter._read:
     reader: report.read
-  register: __kvm_read
+  register: __kvm_report_overview
+
+- name: Choose the details
+  kvmops.datacenter._report:
+    phase: ask
+  run_once: true
+  register: __kvm_report_plan
+
+- name: Read the history, the screens, and the records of silent hosts
+  kvmops.datacenter._read:
+    reader: report.read_details
+    values: "{{ __kvm_report_plan.questions[inventory_hostname] }}"
+  when: inventory_hostname in __kvm_report_plan.questions
+  register: __kvm_report_details
 
 - name: Write the report
-  kvmops.datacenter._plan:
-    planner: report.plan_report
+  kvmops.datacenter._report:
+    phase: write
   run_once: true
-  register: __kvm_plan
+  register: __kvm_report
 
-- name: Apply the plan
-  ansible.builtin.include_tasks: "{{ __kvm_plan_step.file }}"
-  loop: "{{ __kvm_plan.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __kvm_plan_step
-    label: "{{ __kvm_plan_step.name }}"
-  vars:
-    __kvm_step: "{{ __kvm_plan_step }}"
+- name: Show the report
+  ansible.builtin.debug:
+    msg: "{{ __kvm_report.lines }}"
+  run_once: true
+
+- name: Report the files that were not written
+  ansible.builtin.fail:
+    msg: "{{ __kvm_report.problem }}"
+  when: __kvm_report.problem != ''
+  run_once: true
+
+- name: Report the hosts that have not answered
+  kvmops.datacenter._report:
+    phase: leave
+  when: __kvm_report_overview.silent is defined

@@ -1,63 +1,49 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Playbook report: tables of the hosts, networks, pools, and VMs."""
+"""Playbook report: what it reads on each host. The package _report makes one document of this."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from .picture import Cluster
-from .plan import Plan, Reader, read_state
-from .selection import play_selector
-from .tables import table
-from .waking import off_notes
+from ansible.errors import AnsibleConnectionFailure
+
+from ...module_utils._host.monitoring.history import unpack
+from .._report.options import read_options
+from .._report.thumbnails import thumbnails
+from .picture import Facts
+from .plan import Reader
+
+
+def _call(host: Reader, module: str, **arguments: Any) -> Facts:
+    """Return the result of a module. The host stays in the play, which would end without hosts."""
+    try:
+        return host.preview(module, **arguments)
+    except AnsibleConnectionFailure as error:
+        return {"unreachable": True, "msg": str(error)}
 
 
 def read(host: Reader) -> dict[str, Any]:
-    """Read a host, and its VMs with their addresses."""
-    return {"host": host.require("kvm_host_info")["host"], **read_state(host, "addresses")}
+    """Return the `overview` of a host. If it is `silent`, that is the result with which it leaves the play later."""
+    result = _call(host, "_overview", timeout=read_options(host.settings).timeout)
+    if "packed" in result:
+        return {"overview": result["packed"]}
+    return {"silent": {"unreachable" if result.get("unreachable") else "failed": True, "msg": str(result.get("msg"))}}
 
 
-def _gib(size: int | None) -> str:
-    return f"{(size or 0) / 2**30:.1f} GiB"
-
-
-def plan_report(cluster: Cluster) -> Plan:
-    """Return the tables of a cluster as notes."""
-    hosts = {name: host.facts["host"] for name, host in cluster.hosts.items()}
-    groups = play_selector(cluster).select(cluster.settings["select"] or "all")
-    vms = {(host, vm["name"]): vm for group in groups for host, vm in group if host in hosts}
-    tables: dict[tuple[str, ...], list[tuple[Any, ...]]] = {
-        ("HOST", "QEMU", "LIBVIRT", "CPUS", "FREE MEMORY", "VMS RUNNING"): [
-            (
-                name,
-                host["hypervisor_version"],
-                host["libvirt_version"],
-                host["cpus"],
-                _gib(host["memory_available"]),
-                host["vms"]["running"],
-            )
-            for name, host in hosts.items()
-        ],
-        ("NETWORK", "HOST", "MODE", "STATE", "ADDRESS"): [
-            (network["name"], name, network["mode"], network["state"], ", ".join(ip["address"] for ip in network["ip"]))
-            for name, host in hosts.items()
-            for network in host["networks"]
-        ],
-        ("POOL", "HOST", "STATE", "FREE", "TARGET"): [
-            (pool["name"], name, pool["state"], _gib(pool.get("available")), pool.get("target"))
-            for name, host in hosts.items()
-            for pool in host["pools"]
-        ],
-        ("VM", "HOST", "STATE", "VCPUS", "MEMORY", "ADDRESS", "TEMPLATE", "TAGS"): [
-            (name, host, vm["state"], vm["vcpus"], vm["memory"], vm["ip"], vm["template"], ", ".join(vm["tags"]))
-            for (host, name), vm in vms.items()
-        ],
+def read_details(host: Reader) -> dict[str, Any]:
+    """Return the answers to the questions in the values of the task, and the `errors` by source."""
+    history = _call(host, "_history", **host.values["history"])
+    found: dict[str, Any] = {
+        "history": history.get("history"),
+        "errors": {} if "history" in history else {"history": history.get("msg")},
     }
-    lines = [line for header, rows in tables.items() for line in ("", *table(header, rows))][1:]
-    absent = [*([f"Not read: {', '.join(cluster.dead)}."] if cluster.dead else []), *off_notes(cluster)]
-    absent += [
-        f"{name} is on, but takes no VMs until power, provision, or balance runs." for name in cluster.power.closed
-    ]
-    return Plan(notes=[*lines, *(["", *absent] if absent else [])])
+    if any(host.values["details"].values()):
+        result = _call(host, "_overview", details=host.values["details"], timeout=read_options(host.settings).timeout)
+        lost: dict[str, Any] = {"errors": {"details": result.get("msg")}}
+        values = unpack(result["packed"]) if "packed" in result else lost
+        images, errors = thumbnails(values.get("screenshots") or {})
+        found["errors"] |= values["errors"] | errors
+        found.update(screenshots=images, records=values.get("records of other hosts") or {})
+    return found

@@ -20,9 +20,14 @@ from .plan import Plan, Reader, Report, Step, refuse
 
 def off_notes(cluster: Cluster) -> list[str]:
     """Return a note with the command that starts the hosts that are off."""
-    names = ",".join(cluster.off)
+    return switch_on_notes(list(cluster.off))
+
+
+def switch_on_notes(hosts: Sequence[str]) -> list[str]:
+    """Return a note with the command that starts some hosts, if there are any."""
+    names = ",".join(hosts)
     text = (
-        f"Switched off: {', '.join(cluster.off)}. To switch on, run: ansible-playbook -i INVENTORY "
+        f"Switched off: {', '.join(hosts)}. To switch on, run: ansible-playbook -i INVENTORY "
         f"kvmops.datacenter.power -e kvm_power_state=running -e kvm_select={names} -e kvm_power_include_hosts=true"
     )
     return [text] if names else []

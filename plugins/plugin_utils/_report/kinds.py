@@ -31,6 +31,10 @@ _SPACE = "Delete data, empty the trash, or enlarge the pool."
 KINDS = {
     "host_silent": Kind(CRITICAL, "host", "No answer. VMs last seen there: {vms}.", _RECOVER),
     "host_silent_unknown": Kind(CRITICAL, "host", "No answer. No record shows which VMs it has.", _RECOVER),
+    "host_silent_empty": Kind(CRITICAL, "host", "No answer. It had no VMs when it was last seen.", _RECOVER),
+    "host_returning": Kind(
+        WARNING, "host", "Not all of its VMs have returned after its maintenance.", "End it with the playbook evacuate."
+    ),
     "host_maintenance": Kind(WARNING, "host", "In maintenance ({reason}).", "End it with the playbook evacuate."),
     "host_off": Kind(INFO, "host", "Switched off on purpose.", "To switch it on, run the playbook power."),
     "host_closed": Kind(WARNING, "host", "Is on, but takes no VMs.", "Run the playbook power, provision, or balance."),
@@ -42,11 +46,20 @@ KINDS = {
         WARNING, "host", "Its TLS certificate expires. Days left: {days}.", "Run the playbook onboard."
     ),
     "certificate_expired": Kind(CRITICAL, "host", "Its TLS certificate has expired.", "Run the playbook onboard."),
+    "console_certificate": Kind(
+        WARNING,
+        "host",
+        "The certificate of its web console expires. Days left: {days}.",
+        "Run the playbook site. If the certificate is your own, renew it first.",
+    ),
     "source_failed": Kind(
         WARNING, "host", "The report lacks {source}: {error}", "Correct this, and run the report again."
     ),
     "ha_no_quorum": Kind(
         CRITICAL, "cluster", "No quorum on {hosts}.", "Check 'pcs status', and bring the missing hosts back."
+    ),
+    "ha_no_spare_vote": Kind(
+        WARNING, "cluster", "Loses its quorum if one more host fails.", "Bring the missing hosts back, or add a host."
     ),
     "ha_unavailable": Kind(CRITICAL, "host", "Pacemaker does not answer: {error}", "Run the playbook ha."),
     "ha_node_offline": Kind(CRITICAL, "host", "Is offline in Pacemaker.", "Check 'pcs status' on the host."),
@@ -82,6 +95,7 @@ KINDS = {
     "vm_interrupted": Kind(
         WARNING, "vm", "Has an operation that is not complete: {names}.", "If it no longer runs, run its task again."
     ),
+    "vm_agent_silent": Kind(WARNING, "vm", "Its guest agent does not answer.", "Check whether the guest hangs."),
     "vm_emulation": Kind(WARNING, "vm", "Is emulated, although its host has KVM.", "Change its domain type to kvm."),
     "snapshots_old": Kind(
         INFO,
@@ -99,7 +113,10 @@ KINDS = {
     "pool_filling": Kind(WARNING, "pool", "Fills up, and has {free} free. Days until it is full: {days}.", _SPACE),
     "pool_inactive": Kind(WARNING, "pool", "Is not active.", "Run the playbook storage."),
     "volumes_unused": Kind(
-        INFO, "pool", "Has {size} in volumes that no VM uses: {names}.", "Delete those that you no longer need."
+        INFO,
+        "pool",
+        "Has {size} in volumes that no VM uses: {names}.",
+        "Delete those that you no longer need with kvm_volume.",
     ),
     "trash": Kind(
         INFO, "pool", "Has {size} in the trash: {names}.", "Restore with the playbook undelete, or empty the trash."

@@ -24,6 +24,7 @@ class Finding(TypedDict):
     # cluster, host, vm, pool, template, or quota.
     object_type: str
     object: str
+    # Empty for a quota, which can apply to several clusters.
     cluster: str
     # The host of the object. None if it belongs to the cluster, like a shared pool.
     host: str | None
@@ -138,6 +139,7 @@ class Vm(TypedDict):
     cpu_percent: float | None
     # As the guest reports it, or else the resident memory of its process.
     memory_used: int | None
+    # Without its backing images.
     storage_used: int | None
     addresses: list[str]
     nics: list[Nic]
@@ -145,7 +147,7 @@ class Vm(TypedDict):
     project: str | None
     template: str | None
     tags: list[str]
-    # As the guest reports them.
+    # As the guest reports them. Without an answer, `os` is that of the definition.
     os: str | None
     hostname: str | None
     # A PNG image in Base64.
@@ -165,6 +167,8 @@ class Pool(TypedDict):
     state: str
     target: str | None
     storage: Amount
+    # What VMs can still write. Blocks that are reserved for root are neither used nor free.
+    free: int | None
     # None if it does not grow, or has too little history.
     days_until_full: float | None
     history: History
@@ -250,6 +254,8 @@ class Drift(TypedDict):
     accepted: list[Difference]
     # What was not compared, with `host`, `name`, and `reason`.
     unknown: list[dict[str, str]]
+    # Hosts that are switched off on purpose, and were not compared.
+    off: list[str]
 
 
 class Report(TypedDict):

@@ -174,6 +174,7 @@ def test_execution_environment_has_the_packages_of_a_control_node(tmp_path: Path
     context = tmp_path / "context" / "_build"
     run("ansible-galaxy collection install --force --offline -r requirements.yml -p installed", context)
     run("python scripts/introspect.py introspect --write-pip=pip --write-bindep=bindep installed", context)
-    assert re.findall(r"^[\w-]+", (context / "pip").read_text(), re.MULTILINE) == ["libvirt-python", "lxml"]
+    libraries = re.findall(r"^[\w-]+", (context / "pip").read_text(), re.MULTILINE)
+    assert libraries == ["libvirt-python", "lxml", "pillow", "plotly"]
     packages = re.findall(r"^(\S+) \[(?!compile).*platform:rpm", (context / "bindep").read_text(), re.MULTILINE)
     assert packages == ["libvirt-libs", "openssh-clients", "openssl"]

@@ -53,6 +53,7 @@ ALLOWED: dict[str, set[str]] = {
         "action/_drift.py:_write write_bytes",
         "action/kvm_console.py:_write write_bytes",
         "plugin_utils/_atomic_download.py:commit os.replace",
+        "plugin_utils/_report/files.py:_write write_bytes",
     },
     "the name of a VM": {"module_utils/_vm/lifecycle/rename_changes.py:apply rename"},
     "configuration of the host": {

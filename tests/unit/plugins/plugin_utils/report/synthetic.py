@@ -135,6 +135,7 @@ def _vm(chance, number, host, periods):
 
 
 def _pool(chance, name, cluster, hosts, periods):
+    used = chance.randrange(500, 3900) * GIB
     return {
         "name": name,
         "cluster": cluster,
@@ -143,7 +144,8 @@ def _pool(chance, name, cluster, hosts, periods):
         "type": "dir",
         "state": "active",
         "target": f"/srv/{name}",
-        "storage": _amount(4000 * GIB, 4400 * GIB, chance.randrange(500, 3900) * GIB),
+        "storage": _amount(4000 * GIB, 4400 * GIB, used),
+        "free": 4000 * GIB - used,
         "days_until_full": chance.choice((None, 12.5, 240.0)),
         "history": _history(chance, periods, {"used": 2500 * GIB}),
     }
@@ -247,6 +249,7 @@ def synthetic_report(hosts=6, vms=40, history=True, hostile=False):
             "hosts": [host["name"] for host in all_hosts],
             "differences": [{**change, "name": vm["name"], "host": vm["host"]} for vm in all_vms[:5]],
             "accepted": [],
+            "off": [],
             "unknown": [{"host": "h005", "name": "", "reason": "did not answer"}],
         },
     }
