@@ -112,7 +112,8 @@ def test_guest_with_hostile_name_and_secrets(reporter, machine, lab):
     (row,) = [row for row in csv.DictReader(io.StringIO(files["report-vms.csv"])) if row["name"] == vm.name]
     assert (found["hostname"], row["hostname"], row["project"]) == (shown, f"'{shown}", "'=1+1")
     assert shown in files["report.txt"]
-    assert "</script>{{ 7*7 }}" in run.output
+    (lines,) = [line["result"]["msg"] for line in run.lines if line.get("action") == "ansible.builtin.debug"]
+    assert shown in "\n".join(lines)
     texts = {**files, "output": run.output}
     assert [(name, bad) for name in texts for bad in (*SECRETS.values(), "\x1b[2J") if bad in texts[name]] == []
     assert "<script>alert" not in files["report.html"]
@@ -136,7 +137,8 @@ def test_figures_agree_with_proc_and_virsh(reporter, machine, lab, small_pool):
         }
 
     before = numbers("cat", "/proc/meminfo")
-    reporter.run("h1")
+    # A screenshot would add to the memory of QEMU.
+    reporter.run("h1", kvm_report_screenshots=False)
     samples = [before, numbers("cat", "/proc/meminfo")]
 
     capacity, found = reporter.one("hosts", "h1")["capacity"], reporter.one("vms", vm.name)
@@ -262,6 +264,7 @@ def test_broken_pool_and_hanging_agent_lose_nothing_else(reporter, machine, lab,
 
     reporter.run("h1")
 
+    lab.exec("h1", "mkdir", FOLDER)
     assert set(reporter.findings()) == {("vm_agent_silent", "hanging")}
     assert reporter.findings("h1")["source_failed", "h1"]["source"] == f"pool {PREFIX}pool"
     found = reporter.one("vms", vm.name)
