@@ -62,7 +62,7 @@ class ActionModule(ActionBase):
         return site_of(clusters, {name: [up.name for up in group.parent_groups] for name, group in groups.items()})
 
     def _write(self, site: Site, options: Options) -> Result:
-        directory, is_check = self._loader.path_dwim(options.directory), self._task.check_mode
+        directory, is_check = options.directory, self._task.check_mode
         earlier = files.earlier_vms(directory) if options.formats and site.silent else {}
         report = build_report(site, options, int(time.time()), earlier)
         report["drift"] = cast(Optional[Drift], summarize(recorded()))

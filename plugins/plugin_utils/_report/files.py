@@ -71,6 +71,8 @@ def earlier_vms(directory: str) -> dict[str, list[Facts]]:
         report = json.loads(Path(directory, _JSON).read_bytes())
         found: dict[str, list[Facts]] = {}
         for vm in report["vms"] if report["version"] == VERSION else ():
-            found.setdefault(vm["host"], []).append({key: vm[key] for key in LASTING})
+            values = {key: vm[key] for key, kind in LASTING.items() if type(vm[key]) is kind}
+            tags = list(map(str, values.get("tags", ())))
+            found.setdefault(vm["host"], []).append({**values, "name": values["name"], "tags": tags})
         return found
     return {}

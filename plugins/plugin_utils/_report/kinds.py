@@ -27,15 +27,16 @@ class Kind(NamedTuple):
 
 
 _RECOVER = "Check the host. If it is lost, run the playbook recover."
+_RETURN = "End it with the playbook evacuate, and kvm_maintenance_state=active."
 _SPACE = "Delete data, empty the trash, or enlarge the pool."
 KINDS = {
     "host_silent": Kind(CRITICAL, "host", "No answer. VMs last seen there: {vms}.", _RECOVER),
     "host_silent_unknown": Kind(CRITICAL, "host", "No answer. No record shows which VMs it has.", _RECOVER),
     "host_silent_empty": Kind(CRITICAL, "host", "No answer. It had no VMs when it was last seen.", _RECOVER),
     "host_returning": Kind(
-        WARNING, "host", "Not all of its VMs have returned after its maintenance.", "End it with the playbook evacuate."
+        WARNING, "host", "Not all of its VMs have returned after its maintenance.", _RETURN
     ),
-    "host_maintenance": Kind(WARNING, "host", "In maintenance ({reason}).", "End it with the playbook evacuate."),
+    "host_maintenance": Kind(WARNING, "host", "In maintenance ({reason}).", _RETURN),
     "host_off": Kind(INFO, "host", "Switched off on purpose.", "To switch it on, run the playbook power."),
     "host_closed": Kind(WARNING, "host", "Is on, but takes no VMs.", "Run the playbook power, provision, or balance."),
     "host_reboot": Kind(WARNING, "host", "Needs a reboot.", "Run the playbook upgrade."),

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 from typing import Any, NamedTuple
 
 from ...module_utils._core.errors import ValidationError
@@ -38,4 +39,6 @@ def read_options(settings: Facts) -> Options:
             raise ValidationError(f"kvm_report_{name} {numbers[name]} is out of range; set {least} to {most}.")
     formats = tuple(name for name in FORMATS if name in words or (settings["report_dir"] and not words))
     screenshots = settings["report_screenshots"] and not {"json", "html"}.isdisjoint(formats)
-    return Options(formats, settings["report_dir"] or _DIRECTORY, screenshots, settings["select"] or "all", **numbers)
+    # Ansible would look next to the playbook, which is inside the collection.
+    directory = os.path.abspath(os.path.expanduser(settings["report_dir"] or _DIRECTORY))
+    return Options(formats, directory, screenshots, settings["select"] or "all", **numbers)

@@ -104,7 +104,7 @@ _TABLES: Sequence[tuple[str, Mapping[str, Column]]] = (
             "FREE": _gib("free"),
             "TARGET": "target",
             "USED/ASSIGNED/TOTAL": _resource("storage"),
-            "DAYS": "days_until_full",
+            "DAYS UNTIL FULL": "days_until_full",
         },
     ),
     (

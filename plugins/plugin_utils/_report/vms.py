@@ -15,8 +15,12 @@ from .site import Site, ha_of
 
 # The VMs of each silent host. None if nothing is known about it.
 LastSeen = dict[str, Optional[list[Vm]]]
-# What stays true of a VM while its host is silent.
-LASTING = ("name", "uuid", "vcpus", "memory", "storage", "owner", "project", "template", "tags", "os")
+# What stays true of a VM while its host is silent, with its type.
+LASTING: Mapping[str, type] = {
+    **dict.fromkeys(("name", "uuid", "owner", "project", "template", "os"), str),
+    **dict.fromkeys(("vcpus", "memory", "storage"), int),
+    "tags": list,
+}
 
 
 def known_sum(values: Iterable[Any]) -> Any:

@@ -46,7 +46,7 @@ class Reporter:
         inventory["kvm_hosts"]["hosts"] = {name: lost if name in dead else {} for name in hosts}
         (self.directory / "hosts.yml").write_text(yaml.safe_dump({**inventory, **(groups or {})}, sort_keys=False))
         self.attempts.write_text("")
-        playbook, *given = shlex.split(command.replace("$PWD", str(self.directory)))[3:]
+        playbook, *given = shlex.split(command.replace("=report", f"={self.files}"))[3:]
         variables = {"kvm_report_formats": "text,json,csv", **variables} if given else variables
         run = run_playbook(playbook, variables, *given, *options, inventory=self.directory / "hosts.yml")
         assert run.code == code, run.output

@@ -25,8 +25,8 @@ from . import machine, storage, vms
 from .restarts import pending_changes
 from .sources import Source, Sources
 
-# Seconds over which the use of the CPUs is measured, and for the sources that do little else than to wait.
-_INTERVAL, _SHORT = 1, 10
+# Seconds over which the use of the CPUs is measured.
+_INTERVAL = 1
 
 
 def read_overview(local: Hypervisor, seconds: int) -> str:
@@ -36,7 +36,7 @@ def read_overview(local: Hypervisor, seconds: int) -> str:
     if sources.errors:
         raise KvmError(sources.errors["host"])
     # The other sources would add their own work to the load.
-    sources.read({"host load": _host_load, "VM load": _vm_load, "pools": partial(storage.read_space, sources)}, _SHORT)
+    sources.read({"host load": _host_load, "VM load": _vm_load, "pools": partial(storage.read_space, sources)}, seconds)
     # A call that waits for storage keeps a thread of libvirtd, and can keep its lock on the pool.
     hangs = "pools" not in sources.values or any(pool["hangs"] for pool in sources.values["pools"])
     on_storage = _on_storage(sources)

@@ -31,7 +31,7 @@ from ..facts.offer import is_shared_pool
 from .sources import Sources
 
 Facts = dict[str, Any]
-_POOL_SECONDS = 5
+_POOL_SECONDS = 10
 
 
 def read_space(sources: Sources, host: Hypervisor) -> list[Facts]:

@@ -46,6 +46,11 @@ def test_formats(variables, formats):
     assert read_options(settings(**variables)).formats == formats
 
 
+def test_directory_is_relative_to_that_of_the_user(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    assert read_options(settings(report_dir="out")).directory == str(tmp_path / "out")
+
+
 @pytest.mark.parametrize("variable", [{"report_formats": "pdf"}, {"report_timeout": 0}, {"report_pool_percent": 101}])
 def test_invalid_variable(variable):
     with pytest.raises(ValidationError, match=f"^kvm_{next(iter(variable))}"):
@@ -101,6 +106,8 @@ def test_files_and_the_earlier_report(tmp_path):
     for content in (json.dumps({**REPORT, "version": 2}), "[]", "{", '{"version": 1, "vms": [3]}'):
         file.write_text(content)
         assert earlier_vms(directory) == {}
+    file.write_text(json.dumps({**REPORT, "vms": [{**REPORT["vms"][0], "memory": "much", "tags": [1]}]}))
+    assert [(vm.get("memory"), vm["tags"]) for vm in earlier_vms(directory)["h001"]] == [(None, ["1"])]
     assert "cannot be written (Not a directory)" in write_files(REPORT, [], f"{file}/below", ["text"], False)[1]
 
 
