@@ -15,26 +15,41 @@ from tests.integration.support.browser import chromium
 from tests.integration.support.report_page import Page
 from tests.unit.plugins.plugin_utils.report.synthetic import synthetic_report
 
-RUNS = 5
-# The seconds since the start of the navigation, at which the page is first shown, and at which its charts are drawn.
-OPENED = "[performance.getEntriesByName('first-contentful-paint')[0].startTime / 1000, performance.now() / 1000]"
+RUNS = 3
 
 
-def test_large_page(table, tmp_path):
-    report, file = synthetic_report(100, 5000), tmp_path / "report.html"
+def measure(file, home):
+    """Return the seconds of each step in a new browser, and the CPU time of the main thread of the page."""
+    with chromium(home) as browser:
+        page, times, used = Page(browser), {}, 0
+        steps = {
+            "open the page of 100 hosts and 5,000 VMs": lambda: page.open(file),
+            "search its VMs": lambda: page.search("web"),
+            "sort them by name": lambda: page.click("#vms thead .name button"),
+            "draw the first four charts": page.draw_charts,
+            "open the first VM, with its charts": lambda: page.click("#vms tbody button"),
+        }
+        # The browser is still busy with its own start.
+        (home / "empty.html").write_text("<p>Empty")
+        page.open(home / "empty.html")
+        browser.call("Performance.enable", timeDomain="threadTicks")
+        for name, step in steps.items():
+            seconds, before = seconds_of(step), used
+            metrics = browser.call("Performance.getMetrics")["metrics"]
+            used = next(metric["value"] for metric in metrics if metric["name"] == "TaskDuration")
+            # The clock of the page begins with its navigation.
+            times[name] = seconds if times else page.value("performance.now() / 1000"), used - before
+        assert (page.first("dialog h2"), page.draw_charts(), page.problems()) == ("VM web0000", 6, [])
+    return times
+
+
+def test_large_page(table, tmp_path_factory):
+    report, file = synthetic_report(100, 5000), tmp_path_factory.mktemp("page") / "report.html"
     start = time.process_time()
     file.write_text(render(report), encoding="utf-8")
-    size = f"CPU time; {file.stat().st_size / 2**20:.1f} MiB"
-    table.add("render the page of 100 hosts and 5,000 VMs", time.process_time() - start, size)
-    with chromium(tmp_path) as browser:
-        page, runs = Page(browser), []
-        for _run in range(RUNS):
-            page.open(file)
-            runs.append(page.value(OPENED))
-        shown, drawn = map(statistics.median, zip(*runs, strict=True))
-        table.add("open it in Chromium", shown, f"with its charts {drawn:.2f} s; median of {RUNS}")
-        table.add("sort its VMs by name", seconds_of(lambda: page.click("#vms thead .name button")))
-        table.add("search its VMs", seconds_of(lambda: page.search("app4999")))
-        table.add("open the first VM, with its charts", seconds_of(lambda: page.click("#vms tbody button")))
-        assert (page.vms(), len(page.each(".js-plotly-plot")), page.problems()) == (["app4999"], 6, [])
-    assert drawn < 2
+    table.add("render the page", time.process_time() - start, f"CPU time; {file.stat().st_size / 2**20:.1f} MiB")
+    runs = [measure(file, tmp_path_factory.mktemp("chromium")) for _run in range(RUNS)]
+    medians = {name: list(map(statistics.median, zip(*(run[name] for run in runs), strict=True))) for name in runs[0]}
+    for name, (seconds, cpu) in medians.items():
+        table.add(name, seconds, f"{cpu:.2f} s of CPU time in the page; median of {RUNS}")
+    assert next(iter(medians.values()))[0] < 2

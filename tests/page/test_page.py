@@ -13,7 +13,7 @@ from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.page imp
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.page.catalogs import catalogs
 
 from tests.integration.support.report_page import LANGUAGES, WIDTHS, check_use
-from tests.unit.plugins.plugin_utils.report.synthetic import HOSTILE, synthetic_report
+from tests.unit.plugins.plugin_utils.report.synthetic import GIB, HOSTILE, synthetic_report
 
 SECTIONS = ["attention", "tree", "capacity", "vms", "projects", "network", "history", "events", "drift"]
 ENGLISH = catalogs()["en"]
@@ -51,7 +51,7 @@ def with_suffix(value, suffix, key=None):
 def test_each_width_and_language(page, show, width, language):
     show(report := synthetic_report(), width=width, language=language)
     assert page.each("section", "element.id") == SECTIONS
-    assert len(page.each("#history .js-plotly-plot")) == 4
+    assert (page.value("'Plotly' in window"), page.draw_charts()) == (False, 4)
     assert [word for word in ("undefined", "NaN", "null", "{") if word in page.first("main", "element.innerText")] == []
     check_use(page, report, language)
 
@@ -95,7 +95,12 @@ def test_search_sort_and_pages(page, show):
 
 
 def test_figures(page, show):
-    show(synthetic_report(history=False))
+    report = synthetic_report(history=False)
+    report["pools"][0].update(storage={"total": 100 * GIB, "assigned": None, "used": 72 * GIB}, free=8 * GIB)
+    report["drift"]["off"] = ["h006"]
+    show(report)
+    assert page.each(".of-pools tbody tr:first-child :is(.storage, .free)") == ["90% 72 of 100\xa0GiB", "8\xa0GiB"]
+    assert page.first(".verdict").endswith("found so far: 5. Switched off, and not compared: h006.")
     cells = [text.split() for text in page.each(".of-hosts tbody tr:first-child td", "element.innerText")]
     assert [" ".join(words) for words in cells] == [
         "Up",
@@ -140,6 +145,7 @@ def test_markup_stays_text(page, show, width):
     assert page.vms()[: len(HOSTILE)] == [text + suffix for text in HOSTILE]
     page.click("#vms tbody button")
     assert page.first("dialog h2") == f"VM {HOSTILE[0]}{suffix}"
+    assert page.draw_charts() == 6
     assert page.each("img:not([src^='data:image/png']), a:not([href^='#']), :is(main, dialog) script") == []
     assert page.problems() == []
 
@@ -170,6 +176,7 @@ def test_keyboard_and_screen_reader(page, show):
 
 def test_print_has_all_rows(page, show, tmp_path):
     report = synthetic_report(vms=60)
+    page.browser.call("Emulation.setTimezoneOverride", timezoneId="UTC")
     show(report, scheme="dark")
     (tmp_path / "page.pdf").write_bytes(base64.b64decode(page.browser.call("Page.printToPDF")["data"]))
     text = subprocess.run(["pdftotext", tmp_path / "page.pdf", "-"], check=True, capture_output=True, text=True).stdout
@@ -178,7 +185,8 @@ def test_print_has_all_rows(page, show, tmp_path):
     assert addresses - set(text.split()) == set()
     assert text.count("Life cycle") == len(report["events"])
     assert "Has old snapshots" in text
-    assert "more" not in text
+    assert text.split().count("18:00") == 4, "each chart has its axis"
+    assert "Show " not in text
     assert len(page.vms()) == 20
 
 
@@ -188,6 +196,8 @@ def test_large_datacenter_starts_folded(page, show):
     page.click("#tree .branches summary")
     page.click("#tree .host summary")
     assert page.each("#tree .chip .status")[:2] == ["web0000", "db0038"]
+    page.click(".of-hosts [aria-label='Next page']")
+    assert page.first(".of-hosts tbody button") == "h021"
 
 
 def test_findings_of_one_kind_are_together_and_unknown_kinds_are_shown(page, show):

@@ -14,7 +14,9 @@ WIDTHS = {"phone": 360, "tablet": 768, "desktop": 1440}
 LANGUAGES = ("en", "zh-Hans", "pt-BR")
 _KEYS = {"Tab": 9, "Enter": 13, "Escape": 27}
 _IDLE = """new Promise((done) => {
-  const isBusy = () => document.readyState !== "complete" || document.querySelector("[aria-busy=true]");
+  const isVisible = (box) => box.height && box.bottom > 0 && box.top < innerHeight - 30;
+  const isBusy = () => document.readyState !== "complete" || document.querySelector("[aria-busy=true]") ||
+    [...document.querySelectorAll(".plot:empty")].some((plot) => isVisible(plot.getBoundingClientRect()));
   const check = () => isBusy() && !window.hasFailed ? requestAnimationFrame(check) : done();
   requestAnimationFrame(check);
 })"""
@@ -48,7 +50,7 @@ class Page:
         return answer["result"].get("value")
 
     def wait(self):
-        """Wait until the charts are drawn."""
+        """Wait until the charts in the window are drawn."""
         self.value(_IDLE)
 
     def each(self, selector, expression="element.textContent"):
@@ -61,6 +63,13 @@ class Page:
         box = self.first(selector, "(element.scrollIntoView({block: 'center'}), element.getClientRects()[0].toJSON())")
         self.browser.click(box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)
         self.wait()
+
+    def draw_charts(self):
+        """Scroll to each chart, and return the number of those that are drawn."""
+        for position in range(len(self.each(".plot"))):
+            self.value(f"document.querySelectorAll('.plot')[{position}].scrollIntoView({{block: 'center'}})")
+            self.wait()
+        return len(self.each(".plot > div"))
 
     def press(self, key):
         keys = {"key": key, "code": key, "windowsVirtualKeyCode": _KEYS[key]}
@@ -105,16 +114,18 @@ class Page:
 def check_use(page, report, language):
     """The page is in the language, its VMs can be sorted, found, and opened, and it has no problem."""
     assert page.first("html", "element.lang") == language
+    page.draw_charts()
     assert not (problems := page.problems()), problems
-    names = sorted(vm["name"] for vm in report["vms"] if vm["name"].isalnum())
+    names = sorted(vm["name"] for vm in report["vms"])
     for expected in (names, names[::-1]):
         page.click("#vms thead .name button")
-        shown = [name for name in page.vms() if name in names]
+        shown = page.vms()
         assert shown == expected[: len(shown)], shown
         assert len(shown) > 1
     assert page.search(names[1].upper()) == [names[1]]
     page.click("#vms tbody button")
     assert names[1] in page.first("dialog[open] h2")
+    page.draw_charts()
     assert not (problems := page.problems()), problems
     page.press("Escape")
     assert page.search("no such name") == []

@@ -19,13 +19,15 @@ const COLORS = ["#3987e5", "#d9772b"];
 const DAY = 86400;
 
 const histories = {};
-let plotly;
+let librarySource;
+// Plotly needs up to a second to start. So a chart waits until it is scrolled into view, or printed.
+const waiting = new Map();
+const observer = new IntersectionObserver(
+  (entries) => entries.forEach((entry) => entry.isIntersecting && waiting.get(entry.target)?.()),
+  { rootMargin: "25%" },
+);
 
-async function loadPlotly() {
-  const script = h("script", await unpack("library"));
-  document.head.append(...library.unused.map((id) => h("template", set({ id }))), script);
-  return globalThis.Plotly;
-}
+export const drawWaitingCharts = () => waiting.forEach((draw) => draw());
 
 /** Return the start of each interval as a local time. Days are those of UTC. */
 function timesOf({ start, step }, count) {
@@ -102,29 +104,41 @@ function makeScalable(plot) {
   svg.setAttribute("viewBox", `0 0 ${svg.getAttribute("width")} ${svg.getAttribute("height")}`);
 }
 
-async function drawCharts(target, item, period) {
+function drawChart({ plot, traces, layout }, source) {
+  waiting.delete(plot);
+  if (!globalThis.Plotly) {
+    document.head.append(...library.unused.map((id) => h("template", set({ id }))), h("script", source));
+  }
+  globalThis.Plotly.newPlot(plot, traces, layout, { displayModeBar: false, responsive: true, showTips: false });
+  plot.on("plotly_afterplot", () => makeScalable(plot));
+  makeScalable(plot);
+}
+
+async function fillCharts(target, item, period) {
   const request = target.request = Symbol();
   target.ariaBusy = true;
-  plotly ??= loadPlotly();
+  librarySource ??= unpack("library");
   histories[item.list] ??= unpack(`history-${item.list}`).then(JSON.parse);
-  const [Plotly, history] = await Promise.all([plotly, histories[item.list]]);
+  const [source, history] = await Promise.all([librarySource, histories[item.list]]);
   if (target.request !== request || !target.isConnected) return;
   const series = history[item.position][period];
   const isAvailable = (name) => CHARTS[name].some((metric) => series.metrics[metric]);
-  const figures = Object.keys(CHARTS).filter(isAvailable).map((name) => chart(name, series));
+  const all = Object.keys(CHARTS).filter(isAvailable).map((name) => chart(name, series));
   releaseCharts(target);
-  fill(target, figures.map(({ figure }) => figure));
-  for (const { plot, traces, layout } of figures) {
-    Plotly.newPlot(plot, traces, layout, { displayModeBar: false, responsive: true, showTips: false });
-    plot.on("plotly_afterplot", () => makeScalable(plot));
-    makeScalable(plot);
+  fill(target, all.map(({ figure }) => figure));
+  for (const one of all) {
+    waiting.set(one.plot, () => drawChart(one, source));
+    observer.observe(one.plot);
   }
   target.ariaBusy = false;
 }
 
 /** Remove the event handlers of the charts in an element, before it is discarded. */
 export function releaseCharts(element) {
-  for (const plot of element.querySelectorAll(".js-plotly-plot")) globalThis.Plotly.purge(plot);
+  for (const plot of element.querySelectorAll(".plot")) {
+    observer.unobserve(plot);
+    if (!waiting.delete(plot)) globalThis.Plotly.purge(plot);
+  }
 }
 
 /** Return the charts of an object, with buttons for its periods. `choice.period` is the selected one. */
@@ -134,7 +148,7 @@ export function charts(item, choice, ...controls) {
   const target = h("div.charts", h("p.loading", t("chart.loading")));
   const show = (period) => {
     buttons.forEach((element, position) => element.ariaPressed = periods[position] === period);
-    drawCharts(target, item, period);
+    fillCharts(target, item, period);
   };
   const buttons = periods.map((period) => button("button", () => show(choice.period = period), word("period", period)));
   show(periods.includes(choice.period) ? choice.period : periods[0]);

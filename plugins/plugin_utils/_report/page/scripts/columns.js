@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The columns of the tables. The details of an object show them too.
 import { h, set } from "./dom.js";
-import { find, isKnown, report, share } from "./data.js";
+import { find, isKnown, report, share, usedShare } from "./data.js";
 import { bytes, names, number, percent, t, time, word } from "./text.js";
 import { gauge, link, meter, severity, shortList, state, status, tag } from "./parts.js";
 
@@ -16,8 +16,7 @@ const hostColumn = plain("host", { cell: (row) => linkTo(find("host", row.host),
 const twoLines = (first, second) => first && [h("div", first), second && h("small", second)];
 
 function use(key, amountOf) {
-  const value = (row) => share(amountOf(row).used, amountOf(row).total);
-  return { key, value, cell: (row) => meter(amountOf(row), key), wide: true };
+  return { key, value: (row) => usedShare(amountOf(row)), cell: (row) => meter(amountOf(row), key), wide: true };
 }
 
 /** The use of a VM has no warning color, because guests fill their memory with caches. */
@@ -73,7 +72,8 @@ export const COLUMNS = {
     plain("name", { cell: (pool) => twoLines([link(pool), " ", pool.shared && tag(t("pool.shared"))], pool.target) }),
     stateColumn,
     { key: "hosts", value: (pool) => pool.hosts.join(" "), cell: (pool) => names(pool.hosts, 4), wide: true },
-    use("storage", (pool) => pool.storage),
+    use("storage", (pool) => ({ ...pool.storage, free: pool.free })),
+    plain("free", { cell: (pool) => isKnown(pool.free) && bytes(pool.free), wide: true }),
     plain("days_until_full", { cell: daysLeft, wide: true }),
   ],
   vms: [

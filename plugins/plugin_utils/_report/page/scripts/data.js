@@ -35,10 +35,16 @@ export function find(type, name, host = null, cluster = null) {
 export const objectOf = (finding) => find(finding.object_type, finding.object, finding.host, finding.cluster);
 export const isKnown = (value) => value !== null && value !== undefined;
 export const share = (part, total) => isKnown(part) && total ? part / total : null;
+/** As with df, the reserved blocks of a pool are neither used nor free. */
+export const usedShare = ({ total, used, free = null }) => share(used, isKnown(free) ? used + free : total);
 export const sum = (values) => values.reduce((total, value) => total + value, 0);
 
+// The page is shown while the browser still reads the compressed elements at the end of the file.
+const isRead = document.readyState !== "loading" || new Promise((done) => addEventListener("DOMContentLoaded", done));
+
 /** Return the text in a compressed element. */
-export function unpack(id) {
+export async function unpack(id) {
+  await isRead;
   const binary = atob(document.getElementById(id).textContent);
   const bytes = new Uint8Array(binary.length);
   for (let position = 0; position < binary.length; position++) bytes[position] = binary.charCodeAt(position);

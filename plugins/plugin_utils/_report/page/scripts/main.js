@@ -5,7 +5,7 @@ import { button, fill, h, option, select, set } from "./dom.js";
 import { catalogs, library, report, view } from "./data.js";
 import { number, t, time } from "./text.js";
 import { status } from "./parts.js";
-import { releaseCharts } from "./charts.js";
+import { drawWaitingCharts, releaseCharts } from "./charts.js";
 import { SECTIONS } from "./sections.js";
 import { showDetails } from "./dialog.js";
 
@@ -69,7 +69,7 @@ function footer() {
 
 /** Mark the link of the section at the top of the window. */
 function markSection() {
-  const hasPassed = (part) => part.getBoundingClientRect().top < innerHeight / 3;
+  const hasPassed = (part) => part.getBoundingClientRect().top < 120;
   const passed = [...page.querySelectorAll("section")].findLast(hasPassed);
   for (const anchor of page.querySelector("nav").querySelectorAll("a")) {
     anchor.ariaCurrent = anchor.hash === `#${passed?.id}` ? "location" : null;
@@ -91,8 +91,9 @@ function drawPage(language) {
   markSection();
 }
 
-/** Replace the sections with complete ones until the page is printed. The charts stay as they are. */
+/** Replace the sections with complete ones until the page is printed. */
 function preparePrint() {
+  drawWaitingCharts();
   view.printing = true;
   for (const onScreen of page.querySelectorAll("section:not(#history)")) {
     const onPaper = section(onScreen.id);

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The parts that several sections use.
 import { button, fill, h, set } from "./dom.js";
-import { isKnown, share, view } from "./data.js";
+import { isKnown, share, usedShare, view } from "./data.js";
 import { bytes, number, percent, t, word } from "./text.js";
 
 // A tone has a color and a shape. All other states are idle.
@@ -68,10 +68,10 @@ export function gauge(first, second, { used, assigned = null, tone = "info" }, n
 }
 
 /** Return the use of a limited resource. */
-export function meter({ total, used, assigned = null }, resource) {
+export function meter({ total, used, assigned = null, free = null }, resource) {
   if (!isKnown(total)) return null;
   const shown = resource === "memory" || resource === "storage" ? bytes : number;
-  const parts = { used: share(used, total), assigned: share(assigned, total) };
+  const parts = { used: usedShare({ total, used, free }), assigned: share(assigned, total) };
   const tone = parts.used < 0.8 ? "info" : parts.used < 0.95 ? "warning" : "critical";
   const whole = resource === "cpu" ? t("count.cpu", { count: total }) : shown(total);
   const [figure, unit] = shown(used).split("\u00a0");

@@ -3,7 +3,7 @@
 // The sections of the page, in their order.
 import { fill, h, option, select, set } from "./dom.js";
 import { report } from "./data.js";
-import { t } from "./text.js";
+import { names, t } from "./text.js";
 import { card, empty, fold, status, toneOf } from "./parts.js";
 import { table } from "./table.js";
 import { COLUMNS } from "./columns.js";
@@ -58,13 +58,13 @@ function eventSection() {
 
 function driftSection() {
   if (!report.drift) return card(null, empty("drift"));
-  const { differences, accepted, unknown } = report.drift;
+  const { differences, accepted, unknown, off } = report.drift;
   const verdict = status(toneOf(report.drift.status), t(`drift.${report.drift.status}`, { count: differences.length }));
   const others = () => table("accepted", COLUMNS.differences, accepted);
   return [
     card(
       null,
-      h("p.verdict", verdict),
+      h("p.verdict", verdict, " ", off.length > 0 && h("small", t("drift.off", { hosts: names(off, 12) }))),
       differences.length > 0 && table("differences", COLUMNS.differences, differences, () => []),
       accepted.length > 0 && fold("details.notes", false, t("count.accepted", { count: accepted.length }), others),
     ),

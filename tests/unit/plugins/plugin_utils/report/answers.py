@@ -31,8 +31,17 @@ def settings(**variables):
 def vm(name, **more):
     return {
         **dict.fromkeys(("template", "fleet", "project", "owner", "fault", "os")),
-        "name": name, "uuid": f"uuid-{name}", "state": "running", "vcpus": 2, "memory": 4 * GIB, "tags": [],
-        "metadata": {}, "emulated": False, "has_screen": True, "interrupted": [], "snapshots": {},
+        "name": name,
+        "uuid": f"uuid-{name}",
+        "state": "running",
+        "vcpus": 2,
+        "memory": 4 * GIB,
+        "tags": [],
+        "metadata": {},
+        "emulated": False,
+        "has_screen": True,
+        "interrupted": [],
+        "snapshots": {},
         "nics": [{"mac": "52:54:00:00:00:01", "network": "default", "interface": None}],
         **more,
     }

@@ -33,7 +33,7 @@ def placeholders(catalog):
     }
 
 
-@pytest.mark.parametrize("language", ["zh-Hans", "pt-BR"])
+@pytest.mark.parametrize("language", sorted(set(catalogs()) - {"en"}))
 def test_catalog_is_complete(language):
     """A new kind of finding needs the keys finding.KIND and cure.KIND in page/messages."""
     assert placeholders(catalogs()[language]) == placeholders(catalogs()["en"])
