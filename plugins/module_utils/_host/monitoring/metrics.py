@@ -56,7 +56,8 @@ def _vms(before: Reading, after: Reading) -> Iterator[Sample]:
         if vm["id"] is not None and vm["state"] not in IN_TRANSIT:
             old = before.get("vms", {}).get(uuid, {})
             # Each QEMU process has its own counters, and can have passed those of the one before.
-            record = old["record"] if seconds and old.get("id") == vm["id"] else {}
+            has_run = seconds and old.get("id") == vm["id"] and old["state"] not in IN_TRANSIT
+            record = old["record"] if has_run else {}
             yield Sample("vm", uuid, vm["name"], _vm(record, vm["record"], seconds or 1))
 
 

@@ -72,6 +72,7 @@ def rates(before, after, kind):
         pytest.param(reading(60), reading(120, 5), RATES, {}, id="lower counters"),
         pytest.param(reading(60, 1), reading(120, 50, id=2), RATES, {}, id="restart with higher counters"),
         pytest.param(reading(60), reading(120, state="migrating"), RATES, {}, id="migrating"),
+        pytest.param(reading(60, state="migrating"), reading(120), RATES, {}, id="arrived"),
         pytest.param(reading(60), reading(120, state="stopped", id=None), RATES, {}, id="stopped"),
         pytest.param(
             reading(60),
