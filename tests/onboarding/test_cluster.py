@@ -138,7 +138,9 @@ def test_completed_rotation(cluster: Cluster, run_module: Modules) -> None:
 def test_retire(cluster: Cluster, run_module: Modules) -> None:
     lab = cluster.lab
     shell(lab, "h3", "cp -a /etc/pki /root/pki")
-    cluster.run(RETIRE)
+    assert_success(run_module("h3", "_monitoring", name="h3", state="present"))
+    cluster.run(f"{RETIRE} -e kvm_monitoring=true")
+    assert shell(lab, "h3", "systemctl list-units --legend=no kvmops-sample.timer kvmops-events.service") == ""
     assert connected(lab, "ssh") == connected(lab, "tls") == {("h1", "h2"), ("h2", "h1")}
     assert shell(lab, "h3", "find /etc/pki /root/.ssh -name '*key.pem' -o -name 'id_*'") == ""
     files = "/root/.ssh/authorized_keys /etc/ssh/kvm_* /etc/ssh/ssh_config.d/* /etc/libvirt/libvirtd.conf"

@@ -11,7 +11,10 @@ groups:
           summary: "{{ $labels.instance }} does not answer; check the host and its node exporter."
 
       - alert: KvmSampleStale
-        expr: node_time_seconds - kvmops_sample_timestamp_seconds > 300
+        # If no sample has succeeded since the boot, the link of the node exporter has no target.
+        expr: >-
+          node_time_seconds - kvmops_sample_timestamp_seconds > 300
+          or (node_textfile_scrape_error == 1 and last_over_time(kvmops_sample_timestamp_seconds[7d]) unless kvmops_sample_timestamp_seconds)
         for: 2m
         labels: {severity: warning}
         annotations:

@@ -73,8 +73,8 @@ def test_io_error(lab, run_module, vm):
     with memory_pool(lab, "h1", f"{PREFIX}pool", "1M") as directory:
         lab.exec("h1", "truncate", "--size=8M", f"{directory}/disk")
         source = f"<driver name='qemu' type='raw' error_policy='stop'/><source file='{directory}/disk'/>"
-        vm.domain.attachDevice(f"<disk type='file'>{source}<target dev='vdz'/><alias name='ua-data'/></disk>")
-        write = "until [ -e /dev/vdb ]; do sleep 1; done; sleep 1; dd if=/dev/urandom of=/dev/vdb bs=1M count=4; sync"
+        vm.domain.attachDevice(f"<disk type='file'>{source}<target dev='vdy'/><alias name='ua-data'/></disk>")
+        write = "until [ -b /dev/vdc ]; do sleep 1; done; dd if=/dev/urandom of=/dev/vdc bs=1M count=4; sync"
         agent_command(vm, "guest-exec", path="/bin/sh", arg=["-c", write])
         wait_until(lambda: "lifecycle suspended" in events(run_module, "h1", vm.name))
         errors = [event["detail"] for event in history(run_module)["events"] if event["kind"] == "io_error"]

@@ -13,7 +13,7 @@ import time
 
 import pytest
 
-from tests.integration.playbooks.running import run_command
+from tests.integration.playbooks.running import play, run_command
 from tests.integration.support.fixtures import TEMPLATE
 from tests.integration.support.guests import run_in_guest
 from tests.integration.support.marks import memory_pool
@@ -30,6 +30,7 @@ from tests.integration.support.monitoring import (
     uninstall,
     wait_until,
 )
+from tests.integration.support.updates import update_source
 from tools.pages import commands
 
 __all__ = ["monitored"]
@@ -251,3 +252,20 @@ def test_full_disk_and_damaged_file(lab, run_module):
         assert "was damaged" in history(run_module)["hosts"]["h1"]["problem"]
     finally:
         shell(f"umount --lazy {STATE}")
+
+
+@pytest.mark.usefixtures("monitored")
+def test_upgrade_with_a_reboot(lab, run_module):
+    boot = lab.exec("h2", "cat", "/proc/sys/kernel/random/boot_id")
+    first = history(run_module, ["h2"])["hosts"]["h2"]["last_sample"]
+    with update_source(lab, ["h2"]) as updates:
+        updates.publish("2")
+        variables = {"kvm_upgrade_packages": "t-upgrade*", "kvm_upgrade_reboot": "always", "kvm_monitoring": True}
+        run = play("upgrade", variables, "--limit=h2")
+        assert run.code == 0, run.output
+    lab.disconnect("h2")
+    assert lab.exec("h2", "cat", "/proc/sys/kernel/random/boot_id") != boot
+    wait_until(lambda: history(run_module, ["h2"])["hosts"]["h2"]["last_sample"] > first)
+    name = define(lab, "later", host="h2").name()
+    assert wait_until(lambda: events(run_module, "h2", name)) == ["lifecycle defined"]
+    assert [event for event in history(run_module, ["h2"])["events"] if event["severity"] != "info"] == []

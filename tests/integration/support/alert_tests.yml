@@ -18,14 +18,17 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'node_time_seconds{instance="a"}', values: 9000+60x20}
-      - {series: 'kvmops_sample_timestamp_seconds{instance="a"}', values: 9000+60x10 9600x10}
+      - {series: 'kvmops_sample_timestamp_seconds{instance="a"}', values: 9000+60x10 9600x10 stale}
+      - {series: 'node_textfile_scrape_error{instance="a"}', values: 0x21 1x20}
+      - {series: 'node_textfile_scrape_error{instance="other"}', values: 1x40}
     alert_rule_test:
       - {alertname: KvmSampleStale, eval_time: 14m}
       - alertname: KvmSampleStale
         eval_time: 19m
-        exp_alerts:
+        exp_alerts: &KvmSampleStale
           - exp_labels: {instance: a, severity: warning}
             exp_annotations: {summary: "a has no recent sample, so the other alerts are out of date; see 'systemctl status kvmops-sample'."}
+      - {alertname: KvmSampleStale, eval_time: 35m, exp_alerts: *KvmSampleStale}
 
   - interval: 1m
     input_series:
