@@ -44,7 +44,7 @@ export function findingList(findings) {
 function stateTotal(key, items) {
   const counts = [...Map.groupBy(items, (item) => item.state)].sort(([, a], [, b]) => b.length - a.length);
   const entry = ([name, part]) => h("li", status(toneOf(name), h("b", number(part.length)), " ", word("state", name)));
-  const title = h("h3", t(`title.${key}`), " ", h("b", number(items.length)));
+  const title = [h("h3", t(`title.${key}`)), h("b", number(items.length))];
   return h("div.total", title, stateBar(items), h("ul.inline", counts.map(entry)));
 }
 

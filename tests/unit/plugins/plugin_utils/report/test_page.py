@@ -25,9 +25,9 @@ SCRIPTS = {file.stem: file.read_text() for file in Path(document.__file__).paren
 
 
 def placeholders(catalog):
-    """The singular and the plural must have the same ones."""
+    """Variables and commands must be kept too. The singular and the plural must have the same ones."""
     return {
-        key: {frozenset(re.findall(r"\{(\w+)\}", form)) for form in text.split("|")}
+        key: {frozenset(re.findall(r"\{\w+\}|kvm_[a-z_=]+|'pcs [^']+'", form)) for form in text.split("|")}
         for key, text in catalog.items()
         if text
     }
