@@ -41,12 +41,14 @@ def navigation(index: str) -> str:
 
 
 def copy_pages() -> None:
-    """Copy the pages with their directories, so that their links stay valid. The README is the first page."""
+    """Copy pages and pictures with their directories, so that links stay valid. The README is the first page."""
     for page in (file.relative_to(ROOT) for pattern in PAGES for file in ROOT.glob(pattern)):
         text = (ROOT / page).read_text(encoding="utf-8")
         text = text.replace("(meta/argument_specs.yml)", f"(../../reference/{page.parent.name}_role.rst)")
         (SOURCE / page).parent.mkdir(parents=True, exist_ok=True)
         (SOURCE / page).write_text(text, encoding="utf-8")
+    for picture in ROOT.glob("docs/*.png"):
+        shutil.copy(picture, SOURCE / "docs")
     with (SOURCE / "README.md").rename(SOURCE / "index.md").open("a", encoding="utf-8") as first:
         first.write(navigation((ROOT / "docs/README.md").read_text(encoding="utf-8")))
 
