@@ -39,11 +39,13 @@ class ActionModule(ActionBase):
             return failure(error)
 
     def _begin(self, play: Play) -> Result:
+        # Even with invalid rules, the result is incomplete from here on.
+        record.forget()
+        record.record([Expected(list(play.all), [])])
         groups: dict[int, Expected] = {}
         for host in play.all:
             rules = play.settings(host, planner_module("drift"))["drift_accept"]
             groups.setdefault(id(rules), Expected([], list(map(_rule, rules or ())))).hosts.append(host)
-        record.forget()
         record.record(groups.values())
         (site,) = yaml_load((ROOT / "playbooks" / "site.yml").read_bytes())
         return {"planners": site["tasks"][0]["kvmops.datacenter._begin"]["planners"]}

@@ -35,3 +35,8 @@
       loop_control:
         loop_var: __kvm_drift_part
         label: "{{ __kvm_drift_part.name | default(__kvm_drift_part) }}"
+  rescue:
+    - name: Record that the inventory is invalid
+      kvmops.datacenter._drift:
+        phase: failed
+        part: inventory

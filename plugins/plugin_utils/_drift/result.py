@@ -23,9 +23,8 @@ def summarize(findings: Sequence[Finding]) -> dict[str, Any] | None:
     reached = [each for each in findings if isinstance(each, Reached)]
     off = {host for each in reached for host in each.off}
     unknown = list(dict.fromkeys(each for each in findings if isinstance(each, Unknown)))
-    explained = {*off, *(host for each in reached for host in each.hosts)}
-    explained |= {each.host for each in unknown if each.name == "networks and pools"}
-    unknown += [Unknown(host, "", _SILENT) for host in rules if host not in explained]
+    complete = {*off, *(host for each in reached for host in each.hosts)}
+    unknown += [Unknown(host, "", _SILENT) for host in rules if host not in complete]
     differences: list[dict[str, Any]] = []
     accepted: list[dict[str, Any]] = []
     common = [rule for each in findings if isinstance(each, Expected) for rule in each.accept]
