@@ -109,6 +109,12 @@ __awx_job_templates:
     description: Manage the storage pools of the inventory.
     survey:
       kvm_check_storage: { question_name: Check the shared pools, type: multiplechoice, choices: *boolean }
+  support_bundle:
+    description: Collect definitions and logs of all hosts in one archive. AWX only keeps it in a directory that is mounted into the job.
+    survey:
+      kvm_bundle_dest: { question_name: Directory on the control node, type: text }
+      kvm_bundle_days: { question_name: Days of the system journal, type: integer, min: 1, max: 365 }
+      kvm_bundle_sos: { question_name: Run sos, type: multiplechoice, choices: *boolean }
   templates:
     description: Manage the VM templates of the inventory.
     survey:

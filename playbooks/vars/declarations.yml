@@ -286,6 +286,20 @@ drift:
     description: File on the control node that also gets the result, as JSON.
     type: str
 
+bundle:
+  kvm_bundle_dest:
+    description: Directory on the control node for the archive.
+    type: str
+    default: .
+  kvm_bundle_days:
+    description: Days of the system journal to collect, 1 to 365.
+    type: int
+    default: 7
+  kvm_bundle_sos:
+    description: Also run sos on the hosts that have it.
+    type: bool
+    default: true
+
 awx:
   kvm_awx_project_url:
     description: URL of the Git repository with your inventory.

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import tarfile
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -215,6 +216,15 @@ def test_drift(jobs: Jobs, domain: Any) -> None:
     job = jobs.run("drift", {"kvm_drift_format": "json"}, FIRST, code=2, kvm_manage_hosts=False, kvm_vms=vms)
     assert "set memory 32MiB -> 64MiB" in job.output
     assert (job.changed, domain.maxMemory()) == ({FIRST: 0}, 32 * 1024)
+
+
+def test_support_bundle(jobs: Jobs, domain: Any, tmp_path: Path) -> None:
+    answers = {"kvm_bundle_dest": str(tmp_path / "new"), "kvm_bundle_days": 1, "kvm_bundle_sos": "false"}
+    assert jobs.run("support_bundle", answers, FIRST).changed == {FIRST: 0}
+    (path,) = (tmp_path / "new").iterdir()
+    with tarfile.open(path) as archive:
+        names = {name.partition("/")[2] for name in archive.getnames()}
+    assert names >= {f"hosts/{FIRST}/etc/libvirt/qemu/{domain.name()}.xml", "report.txt"}
 
 
 def test_migrate(jobs: Jobs, lab: Lab, domain: Any) -> None:

@@ -51,9 +51,12 @@ ALLOWED: dict[str, set[str]] = {
     },
     "a file on the control node that the user specified as the destination": {
         "action/_drift.py:_write write_bytes",
+        "action/_support_bundle.py:_pack os.replace",
+        "action/_support_bundle.py:_pack unlink",
         "action/kvm_console.py:_write write_bytes",
         "plugin_utils/_atomic_download.py:commit os.replace",
         "plugin_utils/_report/files.py:_write write_bytes",
+        "plugin_utils/_bundle.py:write_archive open",
     },
     "the name of a VM": {"module_utils/_vm/lifecycle/rename_changes.py:apply rename"},
     "configuration of the host": {
@@ -62,6 +65,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_system/files.py:apply os.unlink",
     },
     "temporary files of Ansible on the control node": {
+        "action/_support_bundle.py:_collect write_text",
         "plugin_utils/_drift/record.py:forget unlink",
         "plugin_utils/_summary.py:begin unlink",
     },
