@@ -39,7 +39,7 @@ REMOTE = """<domain type='qemu'><name>remote</name><memory unit='MiB'>32</memory
 PLANT = f"""
 qemu-img create -q -f qcow2 /var/lib/local/planted 1M
 virt-admin daemon-log-outputs 1:file:/var/log/libvirt/libvirtd.log\\ 1:journald
-virt-admin daemon-log-filters '1:qemu.qemu_monitor 1:qemu.qemu_agent 1:libvirt.domain 4:*'
+virt-admin daemon-log-filters '1:qemu.qemu_monitor 1:qemu.qemu_agent 1:libvirt.domain 1:libvirt-qemu 4:*'
 echo "{DOMAIN}" | virsh define /dev/stdin
 echo "{REMOTE}" | virsh define /dev/stdin
 virsh snapshot-create-as planted first Zq7snapshottext
@@ -122,7 +122,7 @@ def forms(secret: str) -> list[bytes]:
 
 def test_has_everything_but_secrets(datacenter: Cluster, tmp_path: Path) -> None:
     planted = sorted({*re.findall(rf"{MARK}\w+", Path(__file__).read_text())})
-    secrets = [MARK, *planted, *plant(datacenter)]
+    secrets = [MARK, "QEMU_MONITOR_", *planted, *plant(datacenter)]
     raw = "cat /var/log/libvirt/libvirtd.log /var/log/libvirt/qemu/*; journalctl | grep -a Zq7"
     found = set(re.findall(rf"{MARK}\w+", datacenter.shell("h1", raw)))
     assert found >= {"Zq7agent", "Zq7qmp", "Zq7argument", "Zq7environment", "Zq7fwcfg", "Zq7url", "Zq7journal"}

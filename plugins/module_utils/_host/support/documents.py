@@ -26,7 +26,7 @@ _FREE_ELEMENTS = {
 _FREE_ATTRIBUTES = re.compile("query|description|command_line|before|after|.*digest.*")
 # Pacemaker passes any parameter to its agents. These sets and parameters are known to have no secrets.
 _PUBLIC_SETS = ("cluster_property_set", "meta_attributes", "utilization")
-_PUBLIC_PARAMETERS = re.compile(
+PUBLIC_PARAMETERS = re.compile(
     r"pcmk_\w+|\w+_(timeout|wait)|ip|ipaddr|ipport|port|plug|lanplus|cipher|method|delay|devices|standby|maintenance"
     r"|vm|uuid|config|hypervisor|migrat\w+|fail-count-.*|last-failure-.*"
 )
@@ -61,7 +61,7 @@ def _redact(node: Element, parent: str, is_free: bool, secrets: set[str]) -> Non
 
 def _has_free_value(node: Element, parent: str) -> bool:
     if node.tag == "nvpair":
-        return parent not in _PUBLIC_SETS and not _PUBLIC_PARAMETERS.fullmatch(node.get("name", ""))
+        return parent not in _PUBLIC_SETS and not PUBLIC_PARAMETERS.fullmatch(node.get("name", ""))
     return node.tag in ("recipient", f"{_OWN}entry")
 
 

@@ -14,19 +14,19 @@ from xml.sax.saxutils import escape
 
 from ..._core.text import HIDDEN
 
-_WORDS = r"passw|pass\b|pwd|passphrase|secret|credential|psk|community|authorization|cookie|hexadecimal_kg|user[-_]data"
+_WORDS = r"passw|\bpass\b|pwd|passphrase|secret|credential|psk|community|authorization|cookie|hexadecimal_kg|user[-_]data"
 # Names of settings whose value is a secret. Corosync has a `token` that is a time.
 SECRET_NAME = re.compile(rf"{_WORDS}|token|api_?key|authkey|(?:\b|_)key(?![a-z])", re.IGNORECASE)
 # A value can contain quotes and spaces, so everything after one of these is removed. All repetitions have a limit.
 _BEFORE_SECRET = re.compile(
     rf"""(?!token\w{{0,40}}:\ \d{{1,6}}$) (?:{SECRET_NAME.pattern}) [\w.-]{{0,40}} (?:\\?["']|&quot;)? \s{{0,8}} [=:]
-    | (?:passw(?:or)?d|passphrase|bearer|--secret|--token)\s | name=\\?["'][\w-]{{0,40}}(?:{_WORDS}) | (?-i:\s-P\s)
+    | (?:passw(?:or)?d|passphrase|bearer|--secret|--token)[ ] | name=\\?["'][\w-]{{0,40}}(?:{_WORDS}) | (?-i:\s-P\s)
     | "(?:execute|arguments|data)\\?"\s?: | Invoked\ with | COMMAND= | PRIVATE\ KEY""",
     re.IGNORECASE | re.VERBOSE,
 )
 _PARTS = (
     # The user and the password in a URL, and in the kernel parameter of iSCSI.
-    re.compile(r"(://|iscsi:)\S{1,2000}(?=@)"),
+    re.compile(r"(://(?!root@)|iscsi:)\S{1,2000}(?=@)"),
     re.compile(r"(://[^\s?]{0,2000}\?)[^\s'\"]+"),
     # The hash of a password.
     re.compile(r"(\$(?:[156y7]|2[aby])\$)\S+"),

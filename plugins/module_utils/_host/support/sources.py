@@ -56,7 +56,7 @@ DEFINITIONS = (
         documents.settings,
     ),
     Files(
-        f"{_STATE}/*.json {_STATE}/network/*.json /etc/kvmops-ha.json /etc/kvmops-console/settings.json",
+        f"{_STATE}/*.json {_STATE}/network/configuration.json /etc/kvmops-ha.json /etc/kvmops-console/settings.json",
         documents.json_document,
     ),
     Files(f"{_STATE}/journal/* {_STATE}/migrated/* /etc/libvirt/hooks/qemu.d/kvmops-maintenance", plain),
@@ -100,6 +100,7 @@ def commands(days: int, has_cluster: bool) -> Iterator[Command]:
     """Yield the commands for the status, and for the journal of the last days."""
     for name, words in {**_STATUS, **(_CLUSTER if has_cluster else {})}.items():
         yield Command(f"status/{name}.txt", words, plain)
-    options = "--quiet --output=json --output-fields=MESSAGE,PRIORITY,SYSLOG_IDENTIFIER --lines=20000 --reverse"
+    options = "--quiet --output=json --output-fields=MESSAGE,PRIORITY,SYSLOG_IDENTIFIER,_COMM,LIBVIRT_SOURCE"
+    options += " --lines=20000 --reverse"
     for name, match in _JOURNALS.items():
         yield Command(f"journal/{name}.log", f"journalctl {options} --since=-{days}d {match}", logs.journal)

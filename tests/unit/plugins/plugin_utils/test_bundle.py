@@ -52,6 +52,8 @@ def entry(program, priority, message):
         (logs.qemu_log, "A=Zq7 \\\n-append 'a Zq7\nZq7' \\\n-device a,password=Zq7 \\"),
         (logs.cluster_log, "info: ++ <nvpair id='a' value='Zq7'/>\ninfo: + /cib/a:  @value=Zq7\ndebug: Zq7"),
         (logs.libvirt_log, "2027-01-01 00:00:00.000+0000: 1: debug : a: Zq7\nZq7"),
+        (logs.cluster_log, "notice: Transition 6 aborted by a doing modify other=a Zq7: Configuration change"),
+        (logs.journal, entry("pacemaker-fenced", 4, "stderr: [ Ignoring unknown option 'other=Zq7' ]")),
         (logs.journal, entry("libvirtd", 6, "Zq7")),
         (logs.journal, entry("libvirtd", 3, "invalid XML\nZq7")),
         (logs.journal, entry("kvmops-hook-a", 6, "Zq7")),
@@ -68,7 +70,7 @@ def test_secret_is_removed(text_filter, text):
         "    token: 3000",
         "/var/lib/libvirt/images/Production/Windows2022Datacenter.qcow2",
         "keymap = de",
-        "PCI passthrough: on",
+        "Speculative Store Bypass: Vulnerable",
     ],
 )
 def test_other_text_is_kept(text):
