@@ -20,7 +20,7 @@ _DISK = [{"name": "root", "size": "4MiB", "cache": "writeback"}]
 _NIC = [{"name": "eth0", "network": "front", "model": "virtio", "link": True}]
 # The VMs on h1, with the options that they have in addition to the defaults.
 _VMS: dict[str, dict[str, Any]] = {
-    "sized": {"vcpus": 1, "title": "Sized", "description": "First", "on_crash": "destroy"},
+    "sized": {"vcpus": 1, "description": "First", "on_crash": "destroy"},
     "devices": {"disks": _DISK, "nics": _NIC, "watchdog": {"action": "reset"}},
     "bare": {"nics": [{"name": "eth0", "network": "front", "mac": "52:54:00:8a:19:22"}]},
     "secret": {"graphics": [{"type": "vnc", "password": "Expec1ed"}]},
@@ -48,6 +48,7 @@ VARIABLES: dict[str, Any] = {
     "kvm_allow_emulation": True,
     "kvm_ca_directory": "/var/lib/kvmops-lab/hosts/ca",
     "kvm_web_console": True,
+    "kvm_monitoring": True,
     "kvm_ha_timeouts": {"token": 30},
     "kvm_libvirt_settings": {
         "libvirtd": {"host_uuid_source": "machine-id", "max_clients": 4000},

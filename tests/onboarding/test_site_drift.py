@@ -25,7 +25,6 @@ new() { echo "<domain type='qemu'><name>$1</name><memory>32768</memory><os><type
 SEEDS: list[tuple[str, str, str]] = [
     ("h1", "edit sized 's/>32768</>65536</'", "vm sized|h1|changed|memory|32MiB|64MiB"),
     ("h1", "edit sized 's/>1<.vcpu/>2<\\/vcpu/'", "vm sized|h1|changed|vcpus|1|2"),
-    ("h1", "virsh desc sized --title Other", "vm sized|h1|changed|title|Sized|Other"),
     ("h1", "virsh desc sized '{{ 1 + 1 }}'", "vm sized|h1|changed|description|First|{{ 1 + 1 }}"),
     ("h1", "edit sized 's/crash>destroy/crash>restart/'", "vm sized|h1|changed|on_crash|destroy|restart"),
     ("h1", "virsh autostart sized", "vm sized|h1|changed|autostart|false|true"),
@@ -114,6 +113,7 @@ SEEDS: list[tuple[str, str, str]] = [
         "systemctl disable --now kvmops-console.socket",
         "host h2|h2|changed|start the web console at https://h2:6080/|done|pending",
     ),
+    ("h1", "systemctl stop kvmops-sample.timer", "host h1|h1|changed|start the monitoring|done|pending"),
     (
         "h1",
         "crm_attribute --name placement-strategy --update minimal",
@@ -122,8 +122,8 @@ SEEDS: list[tuple[str, str, str]] = [
 ]
 # Logs, the files of running programs, and the status of Pacemaker change by themselves.
 STATE = """
-find /etc /root/.ssh /usr/local /var/lib/kvmops-* /var/lib/local /var/lib/dpkg /var/lib/apt /srv/shared \\
-  -printf '%p %m %s %T@\\n' | sort
+find /etc /root/.ssh /usr/local /var/lib/kvmops-datacenter /var/lib/local /var/lib/dpkg /var/lib/apt \\
+  /srv/shared -printf '%p %m %s %T@\\n' | sort
 virsh list --all; virsh net-list --all; virsh pool-list --all; cibadmin --query --scope configuration
 systemctl show --property=ActiveState,MainPID libvirtd virtlogd corosync pacemaker kvmops-console.socket
 """

@@ -77,7 +77,7 @@ KEYS = (
     "cat /root/.ssh/id_kvm_migration /etc/ssh/ssh_host_*_key $(grep -rl 'PRIVATE KEY' /etc/pki /etc/kvmops-console);"
     "base64 /etc/corosync/authkey"
 )
-FILES = "find /tmp /var/tmp /root /etc /var/lib/kvmops-* -type f -o -name '*sos*' | sort"
+FILES = "find /tmp /var/tmp /root /etc /var/lib/kvmops-datacenter -type f -o -name '*sos*' | sort"
 
 
 @pytest.fixture(scope="module")

@@ -54,7 +54,7 @@ def _name_of(line: str) -> str:
 def cluster_log(text: str, _secrets: set[str]) -> str:
     """Return a log of Pacemaker or Corosync."""
     lines = (line for line in text.splitlines() if not re.search(r"\b(debug|trace)\s*[: ]", line[:200]))
-    return scrub("".join(f"{_without_parameters(line)}\n" for line in lines))
+    return "".join(f"{_without_parameters(scrub(line))}\n" for line in lines)
 
 
 def _without_parameters(line: str) -> str:
@@ -67,7 +67,7 @@ def _without_parameters(line: str) -> str:
 
 def journal(text: str, _secrets: set[str]) -> str:
     """Return the reversed JSON output of journalctl as lines, with the time in UTC."""
-    return scrub("".join(_journal_lines(text)))
+    return "".join(_journal_lines(text))
 
 
 def _journal_lines(text: str) -> Iterator[str]:
@@ -79,9 +79,9 @@ def _journal_lines(text: str) -> Iterator[str]:
             if isinstance(message, str) and _is_public(program, entry):
                 moment = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(int(entry["__REALTIME_TIMESTAMP"]) / 1e6))
                 # Further lines can be any document.
-                first = message.partition("\n")[0]
+                first = scrub(message.partition("\n")[0])
                 first = first if program in ("kernel", "systemd") else _without_parameters(first)
-                yield f"{moment} {program}: {first}\n"
+                yield f"{moment} {scrub(program)}: {first}\n"
 
 
 def _is_public(program: str, entry: dict[str, Any]) -> bool:

@@ -14,7 +14,9 @@ from xml.sax.saxutils import escape
 
 from ..._core.text import HIDDEN
 
-_WORDS = r"passw|\bpass\b|pwd|passphrase|secret|credential|psk|community|authorization|cookie|hexadecimal_kg|user[-_]data"
+_WORDS = (
+    r"passw|\bpass\b|pwd|passphrase|secret|credential|psk|community|authorization|cookie|hexadecimal_kg|user[-_]data"
+)
 # Names of settings whose value is a secret. Corosync has a `token` that is a time.
 SECRET_NAME = re.compile(rf"{_WORDS}|token|api_?key|authkey|(?:\b|_)key(?![a-z])", re.IGNORECASE)
 # A value can contain quotes and spaces, so everything after one of these is removed. All repetitions have a limit.
