@@ -33,9 +33,7 @@ KINDS = {
     "host_silent": Kind(CRITICAL, "host", "No answer. VMs last seen there: {vms}.", _RECOVER),
     "host_silent_unknown": Kind(CRITICAL, "host", "No answer. No record shows which VMs it has.", _RECOVER),
     "host_silent_empty": Kind(CRITICAL, "host", "No answer. It had no VMs when it was last seen.", _RECOVER),
-    "host_returning": Kind(
-        WARNING, "host", "Not all of its VMs have returned after its maintenance.", _RETURN
-    ),
+    "host_returning": Kind(WARNING, "host", "Not all of its VMs have returned after its maintenance.", _RETURN),
     "host_maintenance": Kind(WARNING, "host", "In maintenance ({reason}).", _RETURN),
     "host_off": Kind(INFO, "host", "Switched off on purpose.", "To switch it on, run the playbook power."),
     "host_closed": Kind(WARNING, "host", "Is on, but takes no VMs.", "Run the playbook power, provision, or balance."),
