@@ -311,3 +311,32 @@ def test_history_events_and_drift(reporter, machine, lab):
     assert (vm.name, "vcpus") in [(each["name"], each["option"]) for each in report["drift"]["differences"]]
     assert (report["drift"]["status"], "Not compared on h3" in run.output) == ("incomplete", True)
     assert (reporter.one("hosts", "h3")["state"], reporter.attempts.read_text()) == ("silent", "\n")
+
+
+def test_shared_storage_that_hangs(reporter, machine, lab, run_module):
+    assert_success(run_module("h3", "kvm_pool", name=f"{PREFIX}shared", target=SHARED))
+    machine("local", "h3").ensure(**EMPTY, state="running")
+    client = lab.exec("h3", "pgrep", "-f", "^[^ ]*glusterfs .* /srv/shared$").split()
+    lab.exec("h3", "kill", "-STOP", *client)
+    try:
+        reporter.run("h3")
+    finally:
+        lab.exec("h3", "kill", "-CONT", *client)
+
+    failed = [each["parameters"]["source"] for each in reporter.report["findings"] if each["kind"] == "source_failed"]
+    assert f"pool {PREFIX}shared" in failed
+    assert reporter.one("pools", f"{PREFIX}shared")["free"] is None
+    assert (reporter.one("hosts", "h3")["state"], reporter.one("vms", f"{PREFIX}local")["state"]) == ("up", "running")
+
+
+def test_values_that_libvirt_adds_at_the_start_need_no_restart(reporter, machine):
+    vm = machine("rich")
+    disks = [{"name": "root", "size": "1MiB"}, {"name": "data", "size": "1MiB", "bus": "scsi"}]
+    options = {"memory": "64MiB", "memory_max": "128MiB", "vcpus": 1, "vcpus_max": 2, "cpu": {"mode": "host-model"}}
+    vm.ensure(
+        **options, disks=disks, firmware="efi", tpm={"enabled": True}, watchdog={"enabled": True}, state="running"
+    )
+    assert_success(vm.modules("h1", "kvm_snapshot", vm=vm.name, name="running"))
+    vm.domain.suspend()
+    reporter.run("h1", kvm_report_screenshots=False)
+    assert reporter.findings() == {}
