@@ -19,10 +19,11 @@ options:
       - V(status) - return the version of QEMU, the running VMs, and what an interrupted run has left.
       - V(search) - also return the updates.
       - V(update) - install the updates, and complete an interrupted installation.
+      - V(guard) - wait until O(command) succeeds.
       - V(verify) - wait until the host works as before the update.
       - V(watch) - record that O(peer) reboots, or delete this record.
     type: str
-    choices: [status, search, update, verify, watch]
+    choices: [status, search, update, guard, verify, watch]
     required: true
   packages:
     description: Names or patterns of the packages to update. An empty list selects all.

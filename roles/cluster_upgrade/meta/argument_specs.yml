@@ -39,7 +39,7 @@ argument_specs:
         default: true
       cluster_upgrade_verify_command:
         description:
-          - Shell command that must succeed on an updated host before its VMs return. It is repeated until the timeout.
+          - Shell command that must succeed on an updated host before it reboots, and before its VMs return. It is repeated until the timeout.
           - Inventory variable C(kvm_upgrade_verify_command).
         type: str
         default: ""

@@ -2,6 +2,13 @@
 - name: Reboot the updated host
   any_errors_fatal: true
   block:
+    - name: Wait until the verify command allows the reboot
+      kvmops.datacenter._host_update:
+        phase: guard
+        command: "{{ cluster_upgrade_verify_command }}"
+        timeout: "{{ cluster_upgrade_timeout }}"
+      when: cluster_upgrade_verify_command | length > 0
+
     - name: Check that the cluster can still do without the host
       kvmops.datacenter._read:
         reader: upgrade.check_quorum

@@ -106,6 +106,16 @@ def test_failures_stop_the_run_until_they_are_corrected(updates, lab):
     assert (place(lab), updates.has(FIRST, HOOK), updates.has(FIRST, RECORD)) == ([FIRST], False, False)
 
 
+def test_verify_command_guards_the_reboot(updates):
+    failing = {"kvm_upgrade_verify_command": "echo degraded; false", "kvm_upgrade_timeout": 1}
+    run = upgrade(hosts=[SECOND], code=2, kvm_upgrade_reboot="always", **failing)
+    (message,) = run.failures()
+    assert message.startswith("The check before the reboot has failed: The verify command ended with code 1: degraded.")
+    assert "Reboot the host" not in run.output
+    upgrade(hosts=[SECOND], kvm_upgrade_reboot="never")
+    assert not updates.has(SECOND, HOOK)
+
+
 @pytest.mark.usefixtures("vm")
 def test_vm_that_cannot_leave(updates, lab):
     """Its network exists only on the last host, so the first host would be updated before the problem is found."""

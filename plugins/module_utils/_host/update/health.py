@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from typing import Any
+from typing import Any, Callable
 
 from ..._core.errors import KvmError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor, connect, libvirt_errors
@@ -36,7 +36,14 @@ def read_health(machine: Hypervisor) -> dict[str, list[str]]:
     return {"problems": sorted(problems(machine, ())), "active": sorted(active)}
 
 
-def _try(machine: Hypervisor, active: Sequence[str], command: str, deadline: float) -> None:
+def _run(machine: Hypervisor, command: str, seconds: int) -> None:
+    code, *output = machine.run_unchecked(["timeout", str(seconds), "sh", "-c", command]) if command else (0,)
+    if code:
+        text = " ".join(" ".join(output).split())[-300:] or "it printed nothing"
+        raise KvmError(f"The verify command ended with code {code}: {text}.")
+
+
+def _try(machine: Hypervisor, active: Sequence[str], command: str, seconds: int) -> None:
     """Raise KvmError if the host is not ready. Pools and networks without autostart are started again."""
     with connect(machine.uri, machine.run_unchecked) as host:
         with libvirt_errors("find QEMU"):
@@ -46,17 +53,37 @@ def _try(machine: Hypervisor, active: Sequence[str], command: str, deadline: flo
         for label, found in stopped:
             with libvirt_errors(f"start the {label}"):
                 found.create()
-        seconds = max(round(deadline - time.monotonic()), 10)
         try:
             joined = converge_standby(host, None, False, seconds)
         except WaitTimeoutError:
             raise KvmError("It has not joined its cluster; see 'pcs status'.") from None
         if joined.error:
             raise joined.error
-    code, *output = machine.run_unchecked(["timeout", str(seconds), "sh", "-c", command]) if command else (0,)
-    if code:
-        text = " ".join(" ".join(output).split())[-300:] or "it printed nothing"
-        raise KvmError(f"The verify command ended with code {code}: {text}.")
+    _run(machine, command, seconds)
+
+
+def _repeat(attempt: Callable[[int], None], timeout: int) -> None:
+    """Call a function with the remaining seconds until it succeeds. After the timeout, raise its last error."""
+    errors: list[KvmError] = []
+    deadline = time.monotonic() + timeout
+
+    def is_ready() -> bool:
+        errors.clear()
+        try:
+            attempt(max(round(deadline - time.monotonic()), 10))
+        except KvmError as error:
+            errors.append(error)
+        return not errors
+
+    with suppress(WaitTimeoutError):
+        wait_for(is_ready, timeout, "", interval=3)
+    if errors:
+        raise errors[0]
+
+
+def wait_for_command(machine: Hypervisor, params: Mapping[str, Any]) -> None:
+    """Wait until the command of the user succeeds. It tells, for example, that storage can do without the host."""
+    _repeat(lambda seconds: _run(machine, params["command"], seconds), params["timeout"])
 
 
 def verify(machine: Hypervisor, before: Mapping[str, Any], params: Mapping[str, Any]) -> None:
@@ -65,18 +92,4 @@ def verify(machine: Hypervisor, before: Mapping[str, Any], params: Mapping[str, 
     new = [f"{text} (check {name})" for name, text in found.items() if name not in before["problems"]]
     if new:
         raise KvmError(" ".join(new))
-    errors: list[KvmError] = []
-    deadline = time.monotonic() + params["timeout"]
-
-    def is_ready() -> bool:
-        errors.clear()
-        try:
-            _try(machine, before["active"], params["command"], deadline)
-        except KvmError as error:
-            errors.append(error)
-        return not errors
-
-    with suppress(WaitTimeoutError):
-        wait_for(is_ready, params["timeout"], "", interval=3)
-    if errors:
-        raise errors[0]
+    _repeat(lambda seconds: _try(machine, before["active"], params["command"], seconds), params["timeout"])

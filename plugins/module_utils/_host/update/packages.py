@@ -50,7 +50,8 @@ def _run(host: Hypervisor, command: Sequence[str], codes: Collection[int] = (0,)
     code, output, errors = wait_for(attempt, _LOCK_SECONDS, "Another program did not unlock the packages", interval=3)
     if code not in codes:
         program = next(word for word in command if word != "env" and "=" not in word)
-        text = " ".join(f"{output}\n{errors}".split())[-_ERROR_LENGTH:].rstrip(".")
+        text = " ".join(f"{output}\n{errors}".split()).rstrip(".")
+        text = text if len(text) <= _ERROR_LENGTH else f"... {text[-_ERROR_LENGTH:].partition(' ')[2]}"
         raise KvmError(f"{program} failed with code {code}: {text}.")
     return output
 

@@ -21,6 +21,8 @@ from .state import PEER, REBOOT, RECORD, needing_reboot, read_record, reboot_rea
 
 Params = Mapping[str, Any]
 _ASKED, _SHOWN = "requested", 5
+# The phases that run while the host is in maintenance.
+_STEPS = {"update": "update", "guard": "check before the reboot", "verify": "verification"}
 
 
 def _apply(host: Hypervisor, changes: Iterable[Change]) -> bool:
@@ -127,6 +129,12 @@ def _shortened(names: list[str]) -> str:
     return ", ".join(names[:_SHOWN]) + f", and {len(names) - _SHOWN} more" * (len(names) > _SHOWN)
 
 
+def _guard(host: Hypervisor, params: Params, dry_run: bool) -> Result:
+    if not dry_run:
+        health.wait_for_command(host, params)
+    return {"changed": False}
+
+
 def _verify(host: Hypervisor, params: Params, dry_run: bool) -> Result:
     record = read_record(RECORD)
     if record and not dry_run:
@@ -144,6 +152,7 @@ PHASES: Mapping[str, Callable[[Hypervisor, Params, bool], Result]] = {
     "status": _status,
     "search": _search,
     "update": _update,
+    "guard": _guard,
     "verify": _verify,
     "watch": _watch,
 }
@@ -154,9 +163,9 @@ def run_phase(host: Hypervisor, params: Params, dry_run: bool) -> Result:
     try:
         return PHASES[params["phase"]](host, params, dry_run)
     except KvmError as error:
-        if dry_run or params["phase"] not in ("update", "verify"):
+        if dry_run or params["phase"] not in _STEPS:
             raise
         raise KvmError(
-            f"The {'update' if params['phase'] == 'update' else 'verification'} has failed: {error} The host stays in "
+            f"The {_STEPS[params['phase']]} has failed: {error} The host stays in "
             "maintenance, and no further host is updated. Correct the problem, and run the playbook upgrade again."
         ) from error
