@@ -161,12 +161,13 @@ def _steps(cluster: Cluster, turns: Sequence[_Turn]) -> Iterator[Step]:
 
 
 def _description(turn: _Turn) -> str:
+    reason = (turn.found["maintenance"] or {}).get("reason")
     actions = {
         "complete an interrupted upgrade": turn.is_resumed,
         "evacuate": turn.evacuates,
         "update": turn.found["updates"],
         f"reboot ({', '.join(turn.found['reboot'])})": turn.reboots,
-        "return to service" if turn.returns else "stay in maintenance": True,
+        "return to service" if turn.returns else "stay in maintenance" + f" for {reason}" * bool(reason): True,
     }
     return ", ".join(text for text in actions if actions[text])
 
