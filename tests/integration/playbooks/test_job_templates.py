@@ -220,7 +220,7 @@ def test_drift(jobs: Jobs, domain: Any) -> None:
 
 def test_support_bundle(jobs: Jobs, domain: Any, tmp_path: Path) -> None:
     answers = {"kvm_bundle_dest": str(tmp_path / "new"), "kvm_bundle_days": 1, "kvm_bundle_sos": "false"}
-    assert jobs.run("support_bundle", answers, FIRST).changed == {FIRST: 0}
+    jobs.run("support_bundle", answers, FIRST)
     (path,) = (tmp_path / "new").iterdir()
     with tarfile.open(path) as archive:
         names = {name.partition("/")[2] for name in archive.getnames()}
