@@ -1,13 +1,14 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`make demo`: create a datacenter with three hosts on this machine, and log in to its guests.
+"""`make demo`: create a datacenter with three hosts on this machine, log in to its guests, and show its report.
 
 Runs only commands that a user can run.
 """
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shlex
@@ -26,6 +27,7 @@ from tools.link import ROOT
 BIN = Path(os.path.relpath(Path(sys.executable).parent, ROOT))
 INVENTORY = "inventories/lab"
 LAB = "tests/lab/lab"
+PAGE = ROOT / "build" / "demo" / "report.html"
 # Seconds between progress messages of a step.
 PROGRESS_INTERVAL = 15
 ANSWER = re.compile(r"^(?P<guest>\S+) \| \w+ \| rc=0 >>\n(?P<hostname>\S+)$", re.MULTILINE)
@@ -119,20 +121,32 @@ def check_reachable(expected: set[str], reachable: set[str]) -> None:
     print(f"\nAll {len(expected)} guests were reached over SSH.")
 
 
+def show_report(demo: Demo, playbook: str) -> None:
+    """Show the report, and write its page. The demo runs as root, so the page is made readable for the browser."""
+    PAGE.parent.mkdir(parents=True, exist_ok=True)
+    variables = json.dumps({"kvm_report_dir": str(PAGE.parent)})
+    demo.step(
+        "Show the report", [playbook, "-i", f"{INVENTORY}/hosts.yml", "kvmops.datacenter.report", "-e", variables]
+    )
+    PAGE.chmod(0o644)
+
+
 def main() -> None:
     """Run the demo."""
     demo, playbook = Demo(), str(BIN / "ansible-playbook")
     demo.step("Start three bare hosts", [LAB, "up", "--bare"])
     # Only the hosts: the inventory plugin for the VMs would warn that they have no libvirt yet.
-    demo.step("Create the datacenter", [playbook, "-i", f"{INVENTORY}/hosts.yml", "kvmops.datacenter.site"])
-    demo.step("Show the report", [playbook, "-i", INVENTORY, "kvmops.datacenter.report"])
+    site = [playbook, "-i", f"{INVENTORY}/hosts.yml", "kvmops.datacenter.site"]
+    demo.step("Create the datacenter", [*site, "-e", "kvm_monitoring=true"])
     command = [str(BIN / "ansible"), "-i", INVENTORY, "kvm_guests"]
     output = demo.step(
         "Log in to all guests", [*command, "-m", "ansible.builtin.raw", "-a", "hostname; uptime"], capture=True
     )
+    show_report(demo, playbook)
     demo.show_timings()
     check_reachable(expected_guests(), reachable_guests(output))
     print(NEXT)
+    print(f"See the datacenter in a browser: {PAGE}")
 
 
 if __name__ == "__main__":

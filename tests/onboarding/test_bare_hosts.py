@@ -98,6 +98,9 @@ def test_demo_installs_the_documented_packages(lab: Lab) -> None:
     demo = subprocess.run(command, cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     assert demo.returncode == 0, demo.stdout + demo.stderr
     assert "All 6 guests were reached over SSH." in demo.stdout
+    page = Path(demo.stdout.splitlines()[-1].partition(": ")[2])
+    assert [text for text in ('"name":"db01"', 'id="history-hosts"') if text not in page.read_text()] == []
+    assert page.stat().st_mode & 0o004
     assert not re.search("is skipped|deprecat", demo.stderr, re.I), demo.stderr
     (documented,) = re.findall(r"^\| `minimal` \|(.*?)\|", (ROOT / "roles/host_onboarding/README.md").read_text(), re.M)
     assert set(lab.exec("h2", "apt-mark", "showmanual").split()) - before == set(documented.split()) - before
