@@ -102,10 +102,10 @@ class Page:
                 found.append(details)
         return found
 
-    def keep(self, name, selector="html"):
-        """Save a picture of an element for people to look at."""
-        box = self.first(selector, "[element.getBoundingClientRect().toJSON(), scrollY]")
-        clip = {**{key: box[0][key] for key in ("x", "width", "height")}, "y": box[0]["y"] + box[1], "scale": 1}
+    def keep(self, name):
+        """Save a picture of the whole page for people to look at."""
+        box = self.first("html", "(scrollTo(0, 0), element.getBoundingClientRect().toJSON())")
+        clip = {"x": 0, "y": 0, "width": box["width"], "height": box["height"], "scale": 1}
         picture = self.browser.call("Page.captureScreenshot", clip=clip, captureBeyondViewport=True)
         (ROOT / ".cache/logs").mkdir(parents=True, exist_ok=True)
         (ROOT / f".cache/logs/report-{name}.png").write_bytes(base64.b64decode(picture["data"]))

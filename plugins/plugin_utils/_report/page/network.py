@@ -40,7 +40,7 @@ class Box(TypedDict):
 
 
 class Node(TypedDict):
-    # Several for devices that lead to the same ones, such as the ports of a bond.
+    # Several for devices that lead to the same ones, such as the ports of a bond, or to nothing.
     boxes: list[Box]
     upper: list[Node]
     # Positions in the list of the report.
@@ -112,11 +112,13 @@ class _Group:
         for device in self._devices.values():
             for name in device.lower:
                 self._upper[False, name].append(device)
-        roots: dict[tuple[Device, ...], list[Device]] = defaultdict(list)
+        roots: dict[tuple[tuple[Device, ...], tuple[int, ...]], list[Device]] = defaultdict(list)
         for device in self._devices.values():
             if not any((False, name) in self._devices for name in device.lower):
-                roots[tuple(self._upper[device.key]) or (device, device)].append(device)
-        return {"cluster": self._cluster, "hosts": self._hosts, "roots": [self._node(r, ()) for r in roots.values()]}
+                roots[tuple(self._upper[device.key]), tuple(self._vms[device])].append(device)
+        nodes = [self._node(devices, ()) for devices in roots.values()]
+        nodes.sort(key=lambda node: not (node["upper"] or node["vms"]))
+        return {"cluster": self._cluster, "hosts": self._hosts, "roots": nodes}
 
     def _node(self, devices: list[Device], below: tuple[Device, ...]) -> Node:
         upper = [device for device in self._upper[devices[0].key] if device not in below]

@@ -3,7 +3,7 @@
 // Charts of the history. Plotly reads markup in its texts, so it only gets numbers and messages of the catalogs.
 import { button, fill, h, set } from "./dom.js";
 import { isKnown, library, sum, unpack } from "./data.js";
-import { number, t, unitOf, word } from "./text.js";
+import { t, unitOf, word } from "./text.js";
 import { empty } from "./parts.js";
 
 const PERIODS = ["day", "month", "quarter"];
@@ -59,7 +59,7 @@ function line(x, y, color, name, unit) {
 }
 
 function layoutOf(x, step, highest) {
-  const axis = { fixedrange: true, zeroline: false, automargin: true };
+  const axis = { fixedrange: true, zeroline: false, automargin: true, ticklabelstandoff: 4 };
   const tickformat = step * x.length > 2 * DAY ? t("format.day") : "%H:%M";
   const hoverformat = step < DAY ? `${t("format.day")} %H:%M` : t("format.day");
   return {
@@ -72,7 +72,7 @@ function layoutOf(x, step, highest) {
     dragmode: false,
     hovermode: "x unified",
     xaxis: { ...axis, type: "date", range: [x[0], x.at(-1)], showgrid: false, nticks: 7, tickformat, hoverformat },
-    yaxis: { ...axis, range: [0, highest * 1.1 || 1], nticks: 5, ticklabelstandoff: 4, exponentformat: "none" },
+    yaxis: { ...axis, range: [0, highest * 1.1 || 1], nticks: 5, exponentformat: "none" },
   };
 }
 
@@ -88,7 +88,8 @@ function chart(name, series) {
     const place = CHARTS[name].indexOf(metric);
     const y = series.metrics[metric].map((value) => value === null ? null : value / factor);
     const known = y.filter(isKnown);
-    const figures = t("chart.figures", { mean: number(sum(known) / known.length), peak: number(Math.max(...known)) });
+    const values = { mean: sum(known) / known.length, peak: Math.max(...known) };
+    const figures = t(known.length > 1 ? "chart.figures" : "chart.single", values);
     if (metrics.length === 1) traces.push(area(x, y, COLORS[place]));
     traces.push(line(x, y, COLORS[place], t(`metric.${metric}`), unit));
     legend.push(h(`span.series-${place}`, t(`metric.${metric}`), " ", h("small", figures)));

@@ -108,11 +108,11 @@ def test_hosts_that_are_set_up_alike_share_a_diagram():
 @pytest.mark.parametrize(
     ("lower", "nic", "expected"),
     [
-        ({"eth0": [], "eth1": []}, {"interface": "eth1"}, ["eth0", "eth1(0)"]),
+        ({"eth0": [], "eth1": [], "eth2": []}, {"interface": "eth1"}, ["eth1(0)", "eth0+eth2"]),
         ({"eth0": [], "v1": ["eth0"], "v2": ["eth0"]}, {}, ["eth0(v1 v2)"]),
         ({"br0": ["elsewhere"]}, {"interface": "br0"}, ["br0(0)"]),
-        ({"lan": []}, {"network": "lan"}, ["lan", "lan!(0)"]),
-        ({"eth0": []}, {"interface": "br9"}, ["eth0", "br9!(0)"]),
+        ({"lan": []}, {"network": "lan"}, ["lan!(0)", "lan"]),
+        ({"eth0": []}, {"interface": "br9"}, ["br9!(0)", "eth0"]),
         ({"eth0": [], "a": ["eth0", "b"], "b": ["a"]}, {}, ["eth0(a(b))"]),
     ],
 )
