@@ -34,6 +34,8 @@ releases:
       - Since 54f2657, new VMs go to the host with the lowest load, not to the one with
         the fewest VMs. The policy ``vm_evenly_distributed`` counts running VMs. Existing
         VMs stay where they are.
+      - Since 54f2657, the text of ``report`` begins with what needs attention, and has
+        one set of tables for all clusters. Programs should read its JSON.
       deprecated_features:
       - Sizes without a unit, and some names of d43bea4, are deprecated. They work
         until 2.0.0, and the warning names the replacement.
@@ -48,6 +50,10 @@ releases:
         after the other, and evacuate or retire them.
       - Networks - manage libvirt networks, security groups, bonds, VLANs, Open vSwitch,
         and VXLAN, with rollback.
+      - Overview - see what needs attention, capacity, and history as text, JSON, CSV,
+        or one HTML page. Sample hosts and VMs for Prometheus, record events, find drift,
+        and collect a support bundle. Charts and screenshots need plotly and pillow on
+        the control node.
       - Scheduling - place VMs by policy and affinity with an explanation, balance the
         load, switch idle hosts off, and limit projects and owners with quotas.
       - Storage - manage pools of all libvirt types, volumes, and disk locks. Deleted
