@@ -189,12 +189,21 @@ class ResizeVolume(Change):
         # A pending disk of a running VM is not open.
         target = _target_of(host, domain, volume) if domain is not None and domain.isActive() else ""
         running = domain if target else None
+        self._release(host, str(volume.path()), running, target)
         if running is None and detected_format(volume) != self.format:
             self._resize_with_qemu_img(host, str(volume.path()))
         elif self.capacity < self.before:
             shrink_volume(host, volume, self.capacity, self.assume_unused)
         else:
             grow_volume(volume, self.capacity, running, target)
+
+    def _release(self, host: Hypervisor, path: str, running: Any, target: str) -> None:
+        from .bitmaps import release_disks, release_image
+
+        if running is not None:
+            release_disks(host, running, target)
+        elif self.format == "qcow2":
+            release_image(host, path)
 
     def _resize_with_qemu_img(self, host: Hypervisor, path: str) -> None:
         if not is_here(host, path):

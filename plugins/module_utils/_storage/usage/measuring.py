@@ -15,6 +15,7 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.units import MIB
+from ..._libvirt.backup_runs import PREFIX
 
 # Block size for the detection of zeros. The cluster size is used if it is larger.
 _BLOCK_SIZE = 64 * 1024
@@ -74,10 +75,11 @@ def _allocation(label: str, path: str) -> int:
 
 
 def _check_copyable(label: str, info: Mapping[str, Any], details: Mapping[str, Any]) -> None:
-    """Raise ValidationError if a copy of the image would not be equivalent."""
+    """Raise ValidationError if a copy of the image would not be equivalent. kvm_backup can do without its bitmaps."""
+    bitmaps = [bitmap.get("name", "") for bitmap in details.get("bitmaps", ())]
     reasons = {
         "has internal snapshots": info.get("snapshots"),
-        "has persistent bitmaps for backups": details.get("bitmaps"),
+        "has persistent bitmaps for backups": any(not name.startswith(PREFIX) for name in bitmaps),
         "is encrypted": info.get("encrypted") or info.get("format") == "luks",
         "has an external data file": details.get("data-file"),
         "was not closed properly or is corrupt": info.get("dirty-flag") or details.get("corrupt"),

@@ -17,6 +17,7 @@ from ..._core.libs import etree, libvirt
 from ..._core.plan import Change, Plan, PlanEntry, Room
 from ..._core.units import format_size
 from ..._core.wait import wait_for
+from ..._libvirt.backup_runs import interrupt_backup
 from ..._libvirt.domain_status import status_of
 from ..._storage.usage.backing_chains import complete_chains
 from ..._storage.usage.changes import CreateVolume, ResizeVolume, require_volume
@@ -136,6 +137,7 @@ class _Copy(_Step):
         paths = {disk: disk.create(host, image.capacity) for disk, image in images.items()}
         opened = [(disk, images[disk], paths[disk], nodes[disk.target]) for disk in self.disks if images[disk].open_as]
         if opened:
+            interrupt_backup(host, domain)
             _back_up(host, domain, [_backup_disk(*arguments) for arguments in opened])
         for disk, image in images.items():
             if not image.open_as:

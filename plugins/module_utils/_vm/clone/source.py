@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from datetime import datetime, timezone
@@ -20,7 +21,7 @@ from ..._core.text import printable
 from ..._ha.vms.operation import Operation, with_cluster
 from ..guest.addresses import agent_responds
 from ..lifecycle.state import require_domain
-from ..snapshot.freeze import freeze, thaw
+from ..snapshot.freeze import FrozenTime, freeze, thaw
 
 # The host thaws a guest after this time, even if the run was killed.
 _FROZEN_SECONDS = 60
@@ -38,20 +39,25 @@ def on_source(host: Hypervisor, source: str, plan: Callable[[], Plan], dry_run: 
 
 
 @contextmanager
-def frozen_if_possible(host: Hypervisor, domain: Any) -> Iterator[None]:
-    """Freeze the file systems of a running guest for the block. If that is impossible, add a warning."""
+def frozen_if_possible(host: Hypervisor, domain: Any, copy: str = "clone") -> Iterator[FrozenTime]:
+    """Freeze the file systems of a running guest for the block. If that is impossible, add a warning about its `copy`.
+
+    The time stays 0 unless the guest was frozen for the whole block.
+    """
     problem = _freeze(host, domain) if domain.state()[0] == libvirt.VIR_DOMAIN_RUNNING else None
+    times, start = FrozenTime(), time.monotonic()
     try:
-        yield
+        yield times
     finally:
         if problem == "":
             try:
                 thaw(host, domain)
+                times.seconds = time.monotonic() - start
             except KvmError:
                 problem = f"it was thawed after {_FROZEN_SECONDS} s"
     if problem:
         host.warnings.append(
-            f"{domain.name()}: its file systems were not frozen, because {problem}. Its clone starts as after a power "
+            f"{domain.name()}: its file systems were not frozen, because {problem}. Its {copy} starts as after a power "
             "failure."
         )
 

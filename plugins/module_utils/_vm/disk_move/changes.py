@@ -17,6 +17,7 @@ from ..._core.errors import ConflictError, KvmError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import libvirt
 from ..._core.plan import Change, Room
+from ..._storage.usage.bitmaps import release_disks
 from ..._storage.usage.changes import CreateVolume, DeleteVolume, require_volume
 from ..._storage.usage.cloning import CloneVolume
 from ..._storage.usage.formats import record_formats
@@ -121,6 +122,7 @@ class MoveDisk(Change):
         """
         move = self.move
         if not self.resumed:
+            release_disks(host, require_domain(host, move.vm), move.target)
             make_room(host, move.pool, move.size)
             self._write_journal(host)
         try:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from ..._libvirt.backup_runs import foreign_checkpoints, has_backup_job
 from ..._storage.usage.formats import is_here
 from ..lifecycle import plan_context
 from ..lifecycle.changes import require_domain
@@ -30,15 +31,16 @@ class DiskMoveContext(plan_context.PlanContext):
     def has_snapshots(self, vm: str) -> bool:
         """Return whether a VM has snapshots or checkpoints (virDomainSnapshotNum, virDomainListAllCheckpoints)."""
         domain = require_domain(self._host, vm)
-        return bool(domain.snapshotNum() or domain.listAllCheckpoints())
+        return bool(domain.snapshotNum() or foreign_checkpoints(domain))
 
     def is_saved(self, vm: str) -> bool:
         """Return whether a VM has a saved memory state (virDomainHasManagedSaveImage)."""
         return bool(require_domain(self._host, vm).hasManagedSaveImage())
 
     def has_job(self, vm: str, target: str) -> bool:
-        """Return whether a block job is active on a disk of a running VM (virDomainGetBlockJobInfo)."""
-        return bool(require_domain(self._host, vm).blockJobInfo(target))
+        """Return whether a block job other than a backup is active on a disk of a running VM."""
+        domain = require_domain(self._host, vm)
+        return bool(domain.blockJobInfo(target)) and not has_backup_job(self._host, domain)
 
     def is_here(self, path: str) -> bool:
         """Return whether this process can access the image at a path of the hypervisor."""

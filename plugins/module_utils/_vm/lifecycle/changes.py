@@ -15,6 +15,7 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import NOW, Change, PlanEntry
 from ..._core.wait import wait_for
+from ..._libvirt.backup_runs import interrupt_backup
 from ..._libvirt.domain_status import has_stopped
 from ..._storage.usage.changes import DeleteVolume, WriteVolume
 from ..._storage.usage.formats import record_formats
@@ -253,6 +254,8 @@ class DetachLive(Change):
     def apply(self, host: Hypervisor) -> None:
         # virDomainDetachDeviceFlags can return before the guest has released the device.
         domain = require_domain(host, self.vm)
+        if parse_xml(self.xml).tag == "disk":
+            interrupt_backup(host, domain)
         try:
             domain.detachDeviceFlags(self.xml, LIVE)
         except libvirt.libvirtError as error:

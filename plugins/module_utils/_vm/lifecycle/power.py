@@ -15,6 +15,7 @@ from ..._core.hypervisor import NO_DOMAIN, OPERATION_INVALID, Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import Change
 from ..._core.wait import wait_for
+from ..._libvirt.backup_runs import interrupt_backup
 from ..._libvirt.domain_status import has_stopped
 from ..._storage.usage.backing_chains import complete_chains, has_apparmor
 from ..._xml.domain.properties.boot import boot_first
@@ -200,6 +201,7 @@ class Save(PowerTransition):
 
     def apply(self, host: Hypervisor) -> None:
         domain = require_domain(host, self.vm)
+        interrupt_backup(host, domain)
         domain.managedSave(0)
         _complete_saved_state(host, domain)
 

@@ -19,6 +19,7 @@ from ..._core.libs import libvirt
 from ..._core.plan import Change, PlanEntry
 from ..._ha.vms.member import run_agent
 from ..._ha.vms.records import cluster_uuids
+from ..._libvirt.backup_runs import interrupt_backup
 from ..._storage.usage.gate import attaching
 from ..._storage.usage.kept_disks import former_vm, record_kept_images
 from ..._storage.usage.state import find_volume
@@ -68,6 +69,7 @@ class RenameVm(Change):
 
     def apply(self, host: Hypervisor) -> None:
         domain = require_domain(host, self.vm)
+        interrupt_backup(host, domain)
         config = config_of(domain)
         file = read_metadata(config)[RENAME].get("variables")
         if file == variables_file(config) and not domain.isActive():

@@ -15,8 +15,6 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Union
 
-from ansible.module_utils.common.validation import check_type_dict
-
 from ..._core.errors import ValidationError
 from ..._core.text import check_document, to_yaml
 
@@ -77,6 +75,9 @@ def _document(option: str, value: Any) -> Document:
     # cloud-init does not find the header after a byte order mark.
     text = value.lstrip("\ufeff")
     if text.startswith("{") or re.match(r"[\w-]+=.*\Z", text):
+        # The program of the backup timers imports this file on hosts without Ansible.
+        from ansible.module_utils.common.validation import check_type_dict
+
         with suppress(TypeError, ValueError, RecursionError, MemoryError):
             converted: Document = check_type_dict(text)
             check_document(f"cloud_init: {option}", converted)

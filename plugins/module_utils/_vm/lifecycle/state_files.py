@@ -20,7 +20,7 @@ from ..._storage.usage.new_volumes import create_volume, fill_volume
 from ..._storage.usage.remote_files import temporary_pool
 from ..._xml.domain.metadata import read_metadata
 
-_TPM_STATE, _VARIABLES = "/var/lib/libvirt/swtpm", "/var/lib/libvirt/qemu/nvram"
+TPM_STATE, _VARIABLES = "/var/lib/libvirt/swtpm", "/var/lib/libvirt/qemu/nvram"
 # libvirt allows one pool for a directory, and VMs are changed in several threads.
 _POOL_LOCK = Lock()
 
@@ -38,7 +38,7 @@ def read_state_files(domain: Any) -> dict[str, bytes]:
 def _state_files(domain: Any) -> list[str]:
     files = [variables_file(domain)]
     if domain.find("devices/tpm/backend[@type='emulator']") is not None:
-        files += map(str, Path(_TPM_STATE, domain.findtext("uuid")).glob("tpm*/*.permall"))
+        files += map(str, Path(TPM_STATE, domain.findtext("uuid")).glob("tpm*/*.permall"))
     return files
 
 
@@ -94,7 +94,7 @@ def write_state_files(host: Hypervisor, domain: Any, contents: Mapping[str, byte
 
     libvirt sets their owner when the VM starts.
     """
-    vm, tpm_state = domain.findtext("name"), f"{_TPM_STATE}/{domain.findtext('uuid')}/"
+    vm, tpm_state = domain.findtext("name"), f"{TPM_STATE}/{domain.findtext('uuid')}/"
     former_names = read_metadata(domain).get("former_names", ())
     for path, content in contents.items():
         # A snapshot can be older than a rename.

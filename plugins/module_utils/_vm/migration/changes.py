@@ -21,8 +21,10 @@ from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import libvirt
 from ..._core.plan import Change
 from ..._core.progress import Report
+from ..._libvirt.backup_runs import interrupt_backup
 from ..._libvirt.filters import combination, groups_of, plan_filter
 from ..._storage.usage.backing_chains import complete_chains
+from ..._storage.usage.bitmaps import release_disks
 from ..._storage.usage.changes import require_volume
 from ..._storage.usage.formats import known_format, record_formats
 from ..._storage.usage.gate import ImageInUse, delete_volumes
@@ -82,6 +84,9 @@ class Migrate(Change):
         """Migrate the VM. If this fails, the copies are deleted, and the VM stays on this host."""
         vm, there = self.spec.name, peer(host, self.spec.uri)
         domain = require_domain(host, vm)
+        interrupt_backup(host, domain)
+        for copy in (copy for copy in self.disks.copies if not copy.is_medium):
+            release_disks(host, domain, copy.target)
         record_formats(host, config_of(domain))
         _define_filters(there, domain)
         _record_previous_format(host, vm, self.disks)

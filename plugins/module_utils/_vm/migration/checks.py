@@ -20,6 +20,7 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.libs import etree, libvirt
 from ..._core.units import KIB, MIB, format_size, libvirt_bytes
 from ..._host.facts.certificate import DIRECTORIES
+from ..._libvirt.backup_runs import foreign_checkpoints, has_backup_job
 from ..._libvirt.existence import is_missing
 from ..._libvirt.filters import BASE, GROUP, content_of, groups_in, groups_of, read_filter
 from ..._libvirt.maintenance import HOOK, MAINTENANCE, parse_maintenance
@@ -108,7 +109,7 @@ def _maintenance(candidate: Candidate) -> Iterator[str]:
 
 
 def _checkpoints(candidate: Candidate) -> Iterator[str]:
-    if candidate.vm.domain.listAllCheckpoints():
+    if foreign_checkpoints(candidate.vm.domain):
         yield "has checkpoints of incremental backups; delete them first (virsh checkpoint-delete)"
 
 
@@ -218,7 +219,7 @@ def _job(candidate: Candidate) -> Iterator[str]:
         yield "is paused because a disk had an I/O error; repair the storage, and resume the VM"
     elif has_inactive_images(domain):
         yield PAUSED_SINCE_SAVE
-    for disk in candidate.xml.iterfind("devices/disk"):
+    for disk in () if has_backup_job(candidate.host, domain) else candidate.xml.iterfind("devices/disk"):
         if disk.find("source") is not None and domain.blockJobInfo(target_of(disk)):
             yield f"has an active block job on disk {target_of(disk)}; wait until it has ended (virsh blockjob)"
 

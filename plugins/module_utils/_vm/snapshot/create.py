@@ -21,6 +21,7 @@ from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import etree, libvirt
 from ..._core.plan import Change
 from ..._storage.usage.backing_chains import complete_chains
+from ..._storage.usage.bitmaps import release_disks
 from ..._storage.usage.formats import record_format, record_formats
 from ..._storage.usage.identity import Identities
 from ..._xml.domain.devices.disk import target_of, written_disks
@@ -74,6 +75,7 @@ class CreateSnapshot(Change):
     def apply(self, host: Hypervisor) -> None:
         """Create the snapshot. If this fails, the VM is not changed."""
         domain = require_domain(host, self.vm)
+        release_disks(host, domain)
         record_formats(host, config_of(domain))
         files = [ref for ref in (self.memory, self.state) if ref]
         volumes = [*(overlay.volume for overlay in self.overlays), *files]

@@ -18,6 +18,7 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import Change, PlanEntry
 from ..._core.wait import wait_for
+from ..._storage.usage.bitmaps import release_disks
 from ..._storage.usage.gate import committing, delete_volumes, rebase_merged, trash_volumes
 from ..._storage.usage.in_use import read_image_use
 from ..._storage.usage.state import Backing
@@ -85,6 +86,7 @@ class CleanUpImages(Change):
     def _remove(self, host: Hypervisor, vm: VmWithSnapshots, images: VmImages, step: Step) -> None:
         volume, volume_ref = images.volumes[step.image], images.volume_ref(step.image)
         if step.base:
+            release_disks(host, vm.domain)
             # After the merge, neither the VM nor a snapshot refers to the image.
             update_journal(vm.domain, added=[volume_ref])
             _merge(host, vm, images, step)

@@ -15,6 +15,7 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
+from ..._libvirt.backup_runs import foreign_checkpoints
 from ..._storage.usage.backing_chains import complete_chains
 from ..._storage.usage.in_use import image_use
 from ..._storage.usage.state import VolumeState
@@ -251,7 +252,7 @@ class SnapshotPlanner:
             raise ValidationError(
                 f"VM '{spec.vm}' is frozen, and would be so again after a revert to its memory; thaw it first."
             )
-        if self._vm.domain.listAllCheckpoints():
+        if foreign_checkpoints(self._vm.domain):
             raise ValidationError(
                 f"VM '{spec.vm}' has checkpoints of incremental backups, which a snapshot would make useless; delete "
                 "them first (virsh checkpoint-delete)."

@@ -21,6 +21,7 @@ from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import libvirt
 from ..._core.plan import Change
 from ..._storage.usage.backing_chains import complete_chains
+from ..._storage.usage.bitmaps import release_disks
 from ..._storage.usage.formats import record_formats
 from ..._storage.usage.gate import attaching, trash_volumes
 from ..._storage.usage.identity import Identities
@@ -102,6 +103,7 @@ class RevertSnapshot(Change):
         for overlay in self.overlays:
             overlay.create(host)
         power_off(domain)
+        release_disks(host, domain)
         if self.state:
             self._trash_state(host, config_of(domain))
         if domain.hasManagedSaveImage():
