@@ -77,7 +77,7 @@ _COMMON = {
 _CLUSTER = "corosync ipmitool pacemaker pacemaker-cli-utils pcs"
 _APT = {
     "minimal": "dnsmasq-base gpgv libvirt-clients libvirt-daemon-system netcat-openbsd nftables openssh-client openssl "
-    "python3-jmespath python3-libvirt python3-lxml qemu-system-x86 qemu-utils xorriso",
+    "python3-jmespath python3-libnbd python3-libvirt python3-lxml qemu-system-x86 qemu-utils xorriso",
     "standard": "gir1.2-libosinfo-1.0 nfs-common osinfo-db ovmf python3-gi qemu-block-extra swtpm swtpm-tools",
     "ha": f"{_CLUSTER} fence-agents resource-agents",
     "exporters": f"{LIBVIRT_EXPORTER} {NODE_EXPORTER}",
@@ -108,7 +108,7 @@ _UBUNTU = {
 }
 _DNF = {
     "minimal": "gnupg2 libvirt libvirt-client nftables openssh-clients openssl python3-jmespath python3-libvirt "
-    "python3-lxml qemu-img qemu-kvm xorriso",
+    "python3-libnbd python3-lxml qemu-img qemu-kvm xorriso",
     "standard": "edk2-ovmf libosinfo nfs-utils osinfo-db python3-gobject-base swtpm swtpm-tools",
     "ha": "corosync fence-agents-all pacemaker pcs resource-agents",
     "exporters": "node-exporter",
