@@ -29,6 +29,7 @@ NOT_IN_SITE = {
     "kvm_migrate",
     "kvm_snapshot",
     "kvm_trash",
+    "kvm_backup",
     "kvm_vm",
     "kvm_volume",
 }

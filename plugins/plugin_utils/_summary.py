@@ -32,7 +32,17 @@ _KINDS = {
     "kvm_template": "template {}",
 }
 _OF_HOSTS = ("", _KINDS["kvm_host_trust"])
-_FOR_VMS = ("_balloon", "_recover", "kvm_fleet", "kvm_migrate", "kvm_snapshot", "kvm_trash", "kvm_vm", "kvm_ha")
+_FOR_VMS = (
+    "_balloon",
+    "_recover",
+    "kvm_backup",
+    "kvm_fleet",
+    "kvm_migrate",
+    "kvm_snapshot",
+    "kvm_trash",
+    "kvm_vm",
+    "kvm_ha",
+)
 
 
 class Change(NamedTuple):

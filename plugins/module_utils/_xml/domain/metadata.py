@@ -203,6 +203,8 @@ class VmMetadata(Element):
     former_names = TextList(_q("former_names"), _q("name"))
     # Name of the source of a clone. See _vm/lifecycle/cloned_guest.py.
     cloned_from = Text(_q("cloned_from"))
+    # The backup ("UUID/ID") that the VM was last restored from.
+    restored_from = Text(_q("restored_from"))
     snapshots = ElementList(_q("snapshots"), SnapshotDefinition, "", key=("name",))
     # Only in the definition of a snapshot: an image of it that another tool has overwritten.
     overwritten = Text(_q("overwritten"))

@@ -1,0 +1,212 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The states of kvm_backup as resources for `converge`.
+
+A backup can take hours, and one VM must not keep the others from theirs. So each VM is planned when it is its turn, and
+has its own error. Restores are first planned for all VMs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from datetime import datetime, timezone
+from typing import Any
+
+from ..._core.errors import KvmError, NotFoundError, ValidationError
+from ..._core.hypervisor import Hypervisor
+from ..._core.locks import lock_vms
+from ..._core.plan import Outcome, Plan, Resource, converge
+from ..._core.progress import Report
+from ..._ha.vms.operation import with_cluster
+from ..._libvirt.record_store import domain_with
+from .changes import PruneBackups, RemoveBackups, verify_backups
+from .create import CreateBackup, created_backups, next_id, remove_abandoned
+from .facts import backup_facts, history_facts, named_histories
+from .manifest import CRASH, TIME, Manifest
+from .retention import expired
+from .sources import VmSources, choose
+from .spec import ABSENT, ALL, LATEST, PRESENT, PRUNED, RESTORED, VERIFIED, BackupSpec
+from .store import History, history_of, target_errors
+from .store_changes import partial_backups
+
+
+def converge_backups(host: Hypervisor, spec: BackupSpec, dry_run: bool, report: Report) -> list[Outcome]:
+    """Return an outcome for each VM."""
+    task = _Task(host, spec, dry_run, report)
+    if spec.state == PRESENT:
+        if not dry_run:
+            remove_abandoned(host)
+        return [task.back_up(name) for name in spec.names or ()]
+    if spec.state == RESTORED:
+        return task.restore()
+    run = {VERIFIED: task.verify, PRUNED: task.prune, ABSENT: task.remove}[spec.state]
+    return [run(history) for history in task.histories()]
+
+
+class _Task:
+    def __init__(self, host: Hypervisor, spec: BackupSpec, dry_run: bool, report: Report) -> None:
+        self._host, self._spec, self._dry_run, self._report = host, spec, dry_run, report
+
+    def _converge(self, name: str, plan: Callable[[], Plan], facts: Callable[[], dict[str, Any]]) -> Outcome:
+        resource: Resource[str] = Resource(str, lambda _host, _name: plan(), lambda _host, _name: facts())
+        try:
+            with target_errors(self._spec.target):
+                return converge(self._host, resource, [name], self._dry_run)[0]
+        except KvmError as error:
+            return Outcome(name, Plan(name), error=error)
+
+    def _named(self, name: str) -> list[History]:
+        domain = self._host.domain(name)
+        found = named_histories(self._spec.target, [name], [domain.UUIDString()] if domain else [])
+        if not found and self._spec.state in (VERIFIED, RESTORED):
+            raise NotFoundError(
+                f"VM '{name}' has no backup in {self._spec.target}; check that the target is mounted, and list it "
+                "with kvm_backup_info."
+            )
+        return found
+
+    def histories(self) -> list[History]:
+        if self._spec.names is None:
+            return named_histories(self._spec.target, None)
+        return list({item.directory: item for name in self._spec.names for item in self._named(name)}.values())
+
+    def back_up(self, name: str) -> Outcome:
+        def facts() -> dict[str, Any]:
+            (uuid,) = uuids
+            history = history_of(self._spec.target, name, uuid)
+            backup, frozen = created_backups(self._host).get(uuid, ("", 0))
+            new = {"backup": backup_facts(history, backup), "frozen_ms": round(frozen * 1000)} if backup else {}
+            return {**history_facts(history, with_backups=False), "name": name, **new}
+
+        uuids: list[str] = []
+        return self._converge(name, lambda: self._plan_backup(name, uuids), facts)
+
+    def _plan_backup(self, name: str, uuids: list[str]) -> Plan:
+        host, spec, now = self._host, self._spec, datetime.now(timezone.utc)
+        try:
+            # Another task may be in the middle of an operation.
+            with lock_vms(host, [name], self._dry_run):
+                vm = VmSources(host, spec, name)
+                uuids.append(vm.domain.UUIDString())
+                history = history_of(spec.target, name, uuids[0])
+                last = history.last_good() if spec.older_than is not None else None
+                if last and spec.older_than is not None and now - spec.older_than < last.time <= now:
+                    return self._pruning(history, None)
+                choices = [choose(host, spec, history, disk) for disk in vm.disks]
+        except (KvmError, OSError) as error:
+            raise KvmError(str(error) if f"'{name}'" in str(error) else f"VM '{name}': {error}") from error
+        disks = [choice.saved(0, 0, None) for choice in choices]
+        expected = Manifest(next_id(history, now), now.strftime(TIME), name, "", "", False, CRASH, disks, (), {})
+        plan = self._pruning(history, expected)
+        changes = [CreateBackup(name, spec, choices, self._report), *plan.changes]
+        return Plan(name, changes, warnings=[*vm.warnings, *plan.warnings])
+
+    def _pruning(self, history: History, new: Manifest | None) -> Plan:
+        keep = self._spec.keep
+        backups = expired(history, keep, new) if keep else []
+        has_leftovers = self._spec.state == PRUNED and partial_backups(history)
+        unread = (backup for backup in history.ids if keep and backup not in history.manifests)
+        warnings = [f"backup {backup} is kept until you remove it: {history.problem(backup)}." for backup in unread]
+        changes = [PruneBackups(history, backups, keep, self._report)] if backups or has_leftovers else []
+        return Plan(history.vm, [*changes], warnings=warnings)
+
+    def _facts(self, history: History) -> dict[str, Any]:
+        return history_facts(history.reread(), with_backups=False)
+
+    def prune(self, history: History) -> Outcome:
+        return self._converge(history.vm, lambda: self._pruning(history, None), lambda: self._facts(history))
+
+    def remove(self, history: History) -> Outcome:
+        def plan() -> Plan:
+            change = RemoveBackups(history, [item for item in history.ids[::-1] if self._spec.backup in (ALL, item)])
+            try:
+                return Plan(history.vm, [change] if change.removable(self._host, history) else [])
+            except KvmError as error:
+                raise KvmError(f"VM '{history.vm}': {error}") from error
+
+        return self._converge(history.vm, plan, lambda: self._facts(history))
+
+    def verify(self, history: History) -> Outcome:
+        spec = self._spec
+        backups = history.ids[-1:] if spec.backup == LATEST else [i for i in history.ids if spec.backup in ("", i)]
+        problems: dict[str, str] = {}
+
+        def plan() -> Plan:
+            if not backups:
+                raise _no_such_backup(history, spec.backup)
+            found, marks = verify_backups(history, backups, self._report, spec.bandwidth)
+            problems.update(found)
+            return Plan(history.vm, [*marks])
+
+        def facts() -> dict[str, Any]:
+            # Another task may have pruned a backup while it was read.
+            damaged = {backup: problems[backup] for backup in history.reread().ids if backup in problems}
+            if damaged:
+                reasons = "; ".join(dict.fromkeys(damaged.values()))
+                raise KvmError(
+                    f"VM '{history.vm}' has damaged backups ({', '.join(damaged)}): {reasons}; back it up again, and "
+                    "check the storage of the target."
+                )
+            return {**self._facts(history), "verified": backups}
+
+        outcome = self._converge(history.vm, plan, facts)
+        return self._boot(history, backups[-1], outcome) if spec.boot and not outcome.error else outcome
+
+    def _boot(self, history: History, backup: str, verified: Outcome) -> Outcome:
+        from .restore import RestorePlanner
+
+        name, history = f"kvmops-verify-{history.uuid[:13]}", history.reread()
+        planner = RestorePlanner(
+            self._host, replace(self._spec, new_name=name), history, history.manifests[backup], name, self._report
+        )
+        with lock_vms(self._host, [name], self._dry_run):
+            booted = self._converge(name, planner.plan, dict)
+        verified.plan.changes += booted.plan.changes[-1:]
+        error = booted.error and KvmError(f"VM '{history.vm}' did not pass the boot test: {booted.error}")
+        return replace(verified, facts={**verified.facts, "booted": backup}, error=error)
+
+    def restore(self) -> list[Outcome]:
+        from .restore import RestorePlanner
+
+        host, spec = self._host, self._spec
+        chosen = [self._to_restore(name) for name in spec.names or ()]
+        planners = {
+            name: RestorePlanner(host, spec, history, found, name, self._report) for name, history, found in chosen
+        }
+        facts = {name: {"name": name, "backup": backup_facts(history, found.id)} for name, history, found in chosen}
+        resource: Resource[str] = Resource(
+            str, lambda _host, name: planners[name].plan(), lambda _host, name: facts[name]
+        )
+        with lock_vms(host, planners, self._dry_run):
+            resource = with_cluster(host, resource, lambda name, _plan: planners[name].operation)
+            return converge(host, resource, [name for name, _history, _manifest in chosen], self._dry_run)
+
+    def _to_restore(self, name: str) -> tuple[str, History, Manifest]:
+        """Return the name of the restored VM, and its backup."""
+        spec, found = self._spec, self._named(name)
+        history = self._one_of(name, [item for item in found if spec.backup in ("", LATEST, *item.ids)] or found)
+        backup = history.ids[-1] if spec.backup in ("", LATEST) else spec.backup
+        if backup not in history.ids:
+            raise _no_such_backup(history, backup)
+        if problem := history.problem(backup):
+            good = history.last_good()
+            cure = f"the last good one is {good.id}" if good else "no good one is left"
+            raise ValidationError(f"VM '{name}': backup {backup} cannot be restored: {problem}; {cure}.")
+        domain = domain_with(self._host, history.uuid)
+        own = name if name != history.uuid else history.vm if domain is None else domain.name()
+        return spec.new_name or own, history, history.manifests[backup]
+
+    def _one_of(self, name: str, found: Sequence[History]) -> History:
+        """Return the only VM with a name. One that was created again has another UUID, and may be empty."""
+        if len(found) > 1:
+            listed = ", ".join(f"{history.uuid} (until {history.ids[-1]})" for history in found)
+            raise ValidationError(
+                f"The target has backups of several VMs '{name}': {listed}; set backup to an ID, or names to a UUID."
+            )
+        return found[0]
+
+
+def _no_such_backup(history: History, backup: str) -> KvmError:
+    return NotFoundError(f"VM '{history.vm}' has no backup {backup}; its last ones are {', '.join(history.ids[-5:])}.")

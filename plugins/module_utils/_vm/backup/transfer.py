@@ -1,0 +1,209 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Copy the data or the changes of a disk between NBD servers, with constant memory.
+
+Sources: https://libguestfs.org/libnbd-python.3.html, https://www.qemu.org/docs/master/interop/nbd.html.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import tempfile
+import time
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from typing import Any
+
+from ..._core.errors import KvmError
+from ..._core.libs import import_or_stub
+from ..._core.text import printable
+from ..._core.units import GIB, KIB, MIB
+
+# A program that outlives a killed run would keep its files open.
+ENDS_WITH_RUN = ("setpriv", "--pdeathsig", "KILL")
+# Of the images in backups. Only whole clusters are written, because their backing files are not open.
+CLUSTER = 64 * KIB
+_REQUEST, _WINDOW, _DEPTH = MIB, GIB, 4
+_ALLOCATION, _ZERO, _DIRTY = "base:allocation", 2, 1
+_STALL_SECONDS = 600
+
+# The start and the end in bytes.
+Span = tuple[int, int]
+
+
+def libnbd() -> Any:
+    """Return the library, or a stub that names its package."""
+    return import_or_stub("nbd", "python3-libnbd")
+
+
+class Export:
+    """A connection to an NBD export. `label` begins its errors. With `bitmap`, it also reports the changed blocks."""
+
+    def __init__(self, label: str, socket: str, name: str = "", bitmap: str = "") -> None:
+        self._label, self.handle = label, libnbd().NBD()
+        self._changes = f"qemu:dirty-bitmap:{bitmap}" if bitmap else ""
+        self._contexts = list(filter(None, (_ALLOCATION, self._changes)))
+        with self.errors():
+            self.handle.set_export_name(name)
+            for context in self._contexts:
+                self.handle.add_meta_context(context)
+            self.handle.connect_unix(socket)
+            self.size = int(self.handle.get_size())
+            if not all(map(self.handle.can_meta_context, self._contexts)):
+                raise KvmError(f"{label} (the server does not report its blocks)")
+
+    @contextmanager
+    def errors(self) -> Iterator[None]:
+        """Convert errors of libnbd in the block."""
+        try:
+            yield
+        except libnbd().Error as error:
+            raise KvmError(f"{self._label} ({os.strerror(error.errnum) if error.errnum else error.string})") from error
+
+    def wait(self, cookie: int) -> None:
+        """Wait for the end of a request."""
+        with self.errors():
+            while not self.handle.aio_command_completed(cookie):
+                if not self.handle.poll(_STALL_SECONDS * 1000):
+                    raise KvmError(f"{self._label} (no answer within {_STALL_SECONDS} s)")
+
+    def blocks(self) -> Iterator[tuple[int, int, bool]]:
+        """Yield the start and the end of each part that is copied, and whether it has data. The others are zero."""
+        start = 0
+        while start < self.size:
+            found = self._status(start, min(_WINDOW, self.size - start))
+            end = min(self.size, *(start + sum(entries[::2]) for entries in found.values()))
+            yield from parts_to_copy(start, end, self.size, found[_ALLOCATION], found.get(self._changes))
+            start = end
+
+    def _status(self, start: int, length: int) -> dict[str, Sequence[int]]:
+        """Return lengths and flags by context. They can end before `length`, but not before the end of a cluster."""
+        found: dict[str, Sequence[int]] = {}
+        with self.errors():
+            self.handle.block_status(length, start, lambda name, _at, entries, _error: found.update({name: entries}))
+        if not all(sum(found.get(context, ())[::2]) for context in self._contexts):
+            raise KvmError(f"{self._label} (the server does not report its blocks)")
+        return found
+
+    def close(self) -> None:
+        """End the connection."""
+        with self.errors():
+            self.handle.shutdown()
+
+
+def parts_to_copy(
+    start: int, end: int, size: int, allocation: Sequence[int], changes: Sequence[int] | None
+) -> Iterator[tuple[int, int, bool]]:
+    """Yield the parts between `start` and `end`, as `Export.blocks` does, rounded to clusters of a disk with `size`.
+
+    A cluster that `start` or `end` divides always counts as data if it is copied, because the rest of it is unknown.
+    """
+    first, count = start // CLUSTER, -(-end // CLUSTER) - start // CLUSTER
+    data = _clusters(first, count, _spans(start, allocation, lambda flags: not flags & _ZERO))
+    wanted = data if changes is None else _clusters(first, count, _spans(start, changes, lambda f: bool(f & _DIRTY)))
+    if changes is not None:
+        data[0] |= bool(start % CLUSTER)
+        data[-1] |= bool(end % CLUSTER)
+    position = wanted.find(1)
+    while position >= 0:
+        ends = (wanted.find(0, position), data.find(1 - data[position], position), count)
+        stop = min(index for index in ends if index >= 0)
+        yield (first + position) * CLUSTER, min((first + stop) * CLUSTER, size), bool(data[position])
+        position = wanted.find(1, stop)
+
+
+def _spans(start: int, entries: Sequence[int], matches: Callable[[int], bool]) -> Iterator[Span]:
+    for length, flags in zip(entries[::2], entries[1::2]):
+        if matches(flags):
+            yield start, start + length
+        start += length
+
+
+def _clusters(first: int, count: int, spans: Iterable[Span]) -> bytearray:
+    """Return a byte for each of `count` clusters, which is 1 if a span touches it."""
+    clusters = bytearray(count)
+    for start, end in spans:
+        low, high = start // CLUSTER - first, min(-(-end // CLUSTER) - first, count)
+        clusters[low:high] = b"\1" * (high - low)
+    return clusters
+
+
+@contextmanager
+def served(label: str, arguments: Sequence[str], bitmap: str = "") -> Iterator[Export]:
+    """Provide a connection to a new qemu-nbd. After the block, it has closed its image."""
+    with tempfile.TemporaryFile() as output, ExitStack() as directory:
+        socket = f"{directory.enter_context(tempfile.TemporaryDirectory(prefix='kvmops-nbd', dir='/run'))}/socket"
+        command = [*ENDS_WITH_RUN, "qemu-nbd", "-k", socket, *(["--bitmap", bitmap] if bitmap else []), *arguments]
+        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+
+        def failure() -> KvmError:
+            return KvmError(f"{label} ({printable(' '.join(os.fsdecode(os.pread(output.fileno(), 400, 0)).split()))})")
+
+        try:
+            export = _connect(label, socket, bitmap, process)
+            if export is None:
+                raise failure()
+            directory.close()
+            yield export
+            export.close()
+            if process.wait():
+                raise failure()
+        finally:
+            process.kill()
+            process.wait()
+
+
+def _connect(label: str, socket: str, bitmap: str, process: subprocess.Popen[bytes]) -> Export | None:
+    """Return the connection as soon as a server listens, or None if it has ended."""
+    deadline = time.monotonic() + _STALL_SECONDS
+    while process.poll() is None:
+        try:
+            return Export(label, socket, bitmap=bitmap)
+        except KvmError:
+            if time.monotonic() > deadline:
+                raise
+        time.sleep(0.005)
+    return None
+
+
+def copy(source: Export, sink: Export, progress: Callable[[int, int], None]) -> int:
+    """Copy the blocks of an export, and return the bytes that were read.
+
+    `progress` gets the position and the bytes that were read so far. It can wait, or raise an error.
+    """
+    reads: deque[tuple[int, int, Any]] = deque()
+    writes: deque[tuple[int, Any]] = deque()
+    spare: list[Any] = []
+    total = 0
+
+    def drain(limit: int) -> None:
+        while len(reads) > limit:
+            cookie, offset, buffer = reads.popleft()
+            source.wait(cookie)
+            with sink.errors():
+                writes.append((sink.handle.aio_pwrite(buffer, offset), buffer))
+        while len(writes) > limit:
+            cookie, buffer = writes.popleft()
+            sink.wait(cookie)
+            spare.extend([buffer] if buffer.size() == _REQUEST else [])
+
+    for start, end, has_data in source.blocks():
+        if not has_data:
+            drain(0)
+            with sink.errors():
+                sink.wait(sink.handle.aio_zero(end - start, start))
+        for offset in range(start, end, _REQUEST) if has_data else ():
+            length = min(_REQUEST, end - offset)
+            buffer = spare.pop() if spare and length == _REQUEST else libnbd().Buffer(length)
+            with source.errors():
+                reads.append((source.handle.aio_pread(buffer, offset), offset, buffer))
+            total += length
+            drain(_DEPTH)
+            progress(offset + length, total)
+    drain(0)
+    with sink.errors():
+        sink.wait(sink.handle.aio_flush())
+    return total
