@@ -3,6 +3,7 @@ requires_ansible: ">=2.18.0"
 
 action_groups:
   kvm:
+    - _backup_timers
     - _balloon
     - _host_power
     - _host_update
@@ -11,6 +12,8 @@ action_groups:
     - _read
     - _recover
     - _web_console
+    - kvm_backup
+    - kvm_backup_info
     - kvm_console
     - kvm_fleet
     - kvm_guest

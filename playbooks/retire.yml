@@ -76,6 +76,16 @@
   hosts: kvm_hosts
   gather_facts: false
   tasks:
+    - name: Remove the backup timers of the retired host
+      kvmops.datacenter._backup_timers:
+        name: "{{ inventory_hostname }}"
+        policies: []
+        uri: "{{ kvm_uri | default(omit) }}"
+      vars:
+        __kvm_summary: true
+      when: >-
+        inventory_hostname == kvm_retire_host and kvm_backup_policies | default(none) is not none and not kvm_retire_unreachable | default(false) | bool
+
     - name: Remove the monitoring of the retired host
       kvmops.datacenter._monitoring:
         state: absent

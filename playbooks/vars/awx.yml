@@ -14,6 +14,14 @@ __awx_job_templates:
       kvm_assign_pool: { question_name: Pool, type: multiplechoice, choices: "{{ __awx_choices.kvm_vm_pools }}" }
       kvm_assign_users: { question_name: Users (separated by commas), type: text }
       kvm_assign_number: { question_name: VMs for each user (0 takes them back), type: integer, min: 0, max: 100, default: 1 }
+  backup:
+    description: Back up VMs by their policies, verify or prune their backups, or list the age of these.
+    survey:
+      kvm_select: { question_name: "Only these VMs, such as web01, web*, or tag_web (separated by commas)", type: text }
+      kvm_backup_state: { question_name: State, type: multiplechoice, choices: [present, verified, pruned, listed] }
+      kvm_backup_policy: { question_name: Only this policy, type: text }
+      kvm_backup_full: { question_name: Create full backups, type: multiplechoice, choices: ["true", "false"] }
+      kvm_backup_boot: { question_name: Boot a copy to verify it, type: multiplechoice, choices: ["true", "false"] }
   balance:
     description: Migrate VMs to balance the load and to repair affinity, and adjust their balloons.
     survey:
@@ -87,6 +95,17 @@ __awx_job_templates:
     survey:
       kvm_only_hosts: { question_name: Only these hosts, type: multiselect, choices: "{{ groups.kvm_hosts }}" }
       kvm_report_drift: { question_name: Also compare with the inventory, type: multiplechoice, choices: *boolean, default: "false" }
+  restore:
+    description: Restore VMs from their backups. Without answers, list the backups.
+    survey:
+      kvm_select: { question_name: "VMs, such as web01, web*, tag_web, or fleet_shop (separated by commas)", type: text }
+      kvm_restore_backup: { question_name: ID of the backup (the default is the newest), type: text }
+      kvm_restore_name: { question_name: Name for a copy next to the VM, type: text }
+      kvm_restore_overwrite: { question_name: Replace the disks of VMs that exist, type: multiplechoice, choices: *boolean }
+      kvm_restore_disks: { question_name: Only these disks (separated by commas), type: text }
+      kvm_restore_host: { question_name: Host, type: multiplechoice, choices: "{{ groups.kvm_hosts }}" }
+      kvm_restore_pool: { question_name: Pool, type: text }
+      kvm_restore_start: { question_name: Start the VMs, type: multiplechoice, choices: *boolean }
   retire:
     description: Remove a host from the datacenter.
     survey:

@@ -195,6 +195,52 @@ history:
     description: '`true` records the [history and the events](monitoring.md) of a host, and `false` removes the services.'
     type: bool
 
+backups:
+  kvm_backup_state:
+    description: 'Playbook `backup`: `present` creates backups. The other states are `verified`, `pruned`, and `listed`.'
+    type: str
+    default: present
+  kvm_backup_policy:
+    description: 'Playbook `backup`: apply only the policy with this name.'
+    type: str
+  kvm_backup_full:
+    description: 'Playbook `backup`: create full backups.'
+    type: bool
+    default: false
+  kvm_backup_boot:
+    description: 'Playbook `backup`: to verify a VM, also boot a copy of its newest backup.'
+    type: bool
+    default: false
+  kvm_restore_target:
+    description: 'Playbook `restore`: the only directory or pool to read. The default is all targets of the inventory.'
+    type: str
+  kvm_restore_backup:
+    description: ID of the backup to restore. The default is the newest one.
+    type: str
+  kvm_restore_overwrite:
+    description: Restore VMs that exist, and move their disks to the trash.
+    type: bool
+    default: false
+  kvm_restore_name:
+    description: Restore the backup as another VM with this name.
+    type: str
+  kvm_restore_disks:
+    description: Restore only these disks.
+    type: raw
+  kvm_restore_host:
+    description: Host for VMs that do not exist. The default is their former host, or else the one with the fewest VMs.
+    type: str
+  kvm_restore_pool:
+    description: Pool for the restored disks. The default is their present or former pool.
+    type: str
+  kvm_restore_start:
+    description: Start the restored VMs. By default, only those that were running are started.
+    type: bool
+  kvm_restore_host_devices:
+    description: Also restore the parts of definitions that use files and devices of the host.
+    type: bool
+    default: false
+
 consoles:
   kvm_web_console:
     description: '`true` installs the [web console](console.md) on a host, and `false` removes it.'

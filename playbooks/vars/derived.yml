@@ -25,6 +25,8 @@ web_console_clients: "{{ kvm_console_clients | default(kvm_management_addresses 
 
 __monitoring_enabled: "{{ kvm_monitoring | default(none) is not none }}"
 
+__backup_enabled: "{{ kvm_backup_policies | default(none) is not none }}"
+
 template_library_catalog: "{{ kvm_image_catalog | default(kvm_image_catalogue) | default([]) }}"
 template_library_peer_uris: >-
   {{ __kvm_members | map('extract', hostvars) | selectattr('kvm_peer_uri', 'defined') | items2dict('inventory_hostname', 'kvm_peer_uri') }}

@@ -22,7 +22,7 @@ def test_order_and_tags_of_site() -> None:
     ((begin, *_rest),) = [play["tasks"] for play in yaml.safe_load((ROOT / "playbooks" / "site.yml").read_text())]
     files = [ROOT / f"playbooks/tasks/site/{name}.yml" for name in begin["kvmops.datacenter._begin"]["planners"]]
     tags = [tag for file in files for task in yaml.safe_load(file.read_text()) for tag in task["tags"]]
-    assert tags == ["hosts", "console", "monitoring", "networks", "pools", "ha", "templates", "vms"]
+    assert tags == ["hosts", "console", "monitoring", "networks", "pools", "ha", "templates", "backup", "vms"]
 
 
 @pytest.mark.parametrize("file", [*PLAYBOOKS, *TASKS], ids=lambda file: "/".join(file.parts[-3:]))
@@ -30,7 +30,9 @@ def test_every_task_passes_the_uri(file: Path) -> None:
     text = file.read_text()
     # Tasks such as "kvm_pool: *pool" use the arguments of another task, and "kvm_pool: "{{ defaults }}"" is no task.
     calls = re.findall(
-        r'^ +kvmops\.datacenter\.(?:kvm_\w+|_balloon|_monitoring|_recover|_web_console):(?! [*"])', text, re.MULTILINE
+        r'^ +kvmops\.datacenter\.(?:kvm_\w+|_backup_timers|_balloon|_monitoring|_recover|_web_console):(?! [*"])',
+        text,
+        re.MULTILINE,
     )
     # The only phases of _host_power that use libvirt, and the defaults for all phases of _host_update.
     calls += re.findall(r"phase: (?:close|shut_down)\n|module_defaults:\n +kvmops\.datacenter\._host_update:", text)

@@ -1,0 +1,18 @@
+---
+# Creates, verifies, prunes, or lists the backups of VMs. docs/backup.md describes the variables.
+- name: Back up VMs
+  hosts: kvm_hosts
+  gather_facts: false
+  vars:
+    __kvm_summary: true
+  tasks:
+    - name: Check the control node
+      kvmops.datacenter._begin:
+      run_once: true
+      tags: [always]
+
+    - name: Select the VMs
+      ansible.builtin.import_tasks: tasks/backup/main.yml
+
+    - name: Summary
+      ansible.builtin.import_tasks: tasks/summary.yml

@@ -1,0 +1,18 @@
+---
+# Restores VMs (kvm_select) from their backups, or lists these. docs/restore.md describes the variables.
+- name: Restore VMs from their backups
+  hosts: kvm_hosts
+  gather_facts: false
+  vars:
+    __kvm_summary: true
+  tasks:
+    - name: Check the control node
+      kvmops.datacenter._begin:
+      run_once: true
+      tags: [always]
+
+    - name: Choose the backups and their hosts
+      ansible.builtin.import_tasks: tasks/restore/main.yml
+
+    - name: Summary
+      ansible.builtin.import_tasks: tasks/summary.yml

@@ -1,0 +1,85 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Backup policies: which VMs go to which target, and when. The playbook and the timers of the hosts share them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from fnmatch import fnmatchcase
+from typing import Any
+
+from ..._core.errors import ValidationError
+from ..._core.text import printable
+from .spec import backup_options, checked_options
+
+Policy = Mapping[str, Any]
+# The options of kvm_backup that a policy can set, besides the target.
+OPTIONS = ("keep", "bandwidth", "exclude_disks", "max_increments", "quiesce", "scratch")
+
+
+def policy_options() -> dict[str, Any]:
+    """Return the argument spec of a policy."""
+    own = {name: {"type": "str"} for name in ("name", "target", "schedule")}
+    return {**own, "select": {"type": "list", "elements": "str"}, **{name: backup_options()[name] for name in OPTIONS}}
+
+
+def default_target(target: str | None, pools: Iterable[Any]) -> str:
+    """Return the target that the user has set, or else the first pool with the role `backup`, or ""."""
+    present = (pool for pool in pools if isinstance(pool, Mapping) and pool.get("state") != "absent")
+    return target or next((str(pool["name"]) for pool in present if str(pool.get("role")).lower() == "backup"), "")
+
+
+def read_policies(entries: Iterable[Policy], target: str) -> list[dict[str, Any]]:
+    """Return policies with their target, and their selection as words. Raise ValidationError."""
+    policies: dict[str, dict[str, Any]] = {}
+    for entry in entries:
+        name = str(entry.get("name") or "")
+        label, select = f"Backup policy '{printable(name[:60])}'", entry.get("select")
+        texts = map(str, select if isinstance(select, (list, tuple)) else ["all" if select is None else select])
+        policy = {
+            "name": name,
+            "select": [word.strip() for text in texts for word in re.split("[,\n]", text) if word.strip()],
+            "target": str(entry.get("target") or target),
+            "schedule": " ".join(str(entry.get("schedule") or "").split()),
+            **{option: entry[option] for option in OPTIONS if entry.get(option) is not None},
+        }
+        problems = {
+            "its name cannot be used; use up to 40 letters, digits, and hyphens": not re.fullmatch(
+                r"[\w-]{1,40}", name, re.ASCII
+            ),
+            "two policies have this name; rename one": name in policies,
+            "select is empty; set it to VMs, or remove it to select all": not policy["select"],
+            "it has no target; set target or kvm_backup_target, or give a pool the role backup": not policy["target"],
+        }
+        for problem in filter(problems.get, problems):
+            raise ValidationError(f"{label}: {problem}.")
+        policies[name] = policy
+    return list(policies.values())
+
+
+def task_options(policy: Policy) -> dict[str, Any]:
+    """Return the fields of BackupSpec that a policy sets. Raise ValidationError."""
+    try:
+        return checked_options({"names": [], **{option: policy.get(option) for option in OPTIONS}})
+    except ValidationError as error:
+        raise ValidationError(f"Backup policy '{policy['name']}': {error}") from error
+
+
+def selects(word: str, host: str, vm: Mapping[str, Any]) -> bool:
+    """Return whether a word selects a VM. A host only knows its own VMs, so groups always need their prefix."""
+    values = [("vm", vm["name"]), ("on", host), *(("tag", tag) for tag in vm.get("tags") or ())]
+    values += [(kind, str(vm.get(kind) or "").partition(":")[0]) for kind in ("fleet", "project", "template")]
+    groups = {f"{kind}_{value}" for kind, value in values if value}
+    spellings = {"all", vm["name"], *groups, *(re.sub(r"\W", "_", group) for group in groups)}
+    return word in spellings or fnmatchcase(vm["name"], word)
+
+
+def policies_of(policies: Sequence[Policy], host: str, vm: Mapping[str, Any]) -> Iterator[Policy]:
+    """Yield the first policy for each target that selects a VM. A second one would prune the backups of the first."""
+    targets = set()
+    for policy in policies:
+        if policy["target"].rstrip("/") not in targets and any(selects(word, host, vm) for word in policy["select"]):
+            targets.add(policy["target"].rstrip("/"))
+            yield policy
