@@ -90,6 +90,7 @@ class World:
         self.borrowers = {}
         # What can be restored, by kind and name.
         self.trash = {}
+        self.backups = []
         self.pick, self.fault, self.log, self.seen = Picker(0), None, [], {}
         self._observed = None
         self._writes = self._files = 0

@@ -168,6 +168,21 @@ def test_snapshot(jobs: Jobs, run_module: Modules) -> None:
     assert snapshot["name"].startswith("daily")
 
 
+def test_backup(jobs: Jobs, lab: Lab, domain: Any) -> None:
+    lab.exec(FIRST, "mkdir", POOL["target"])
+    answers = {"kvm_select": NAME, "kvm_backup_state": "present", "kvm_backup_full": "true"}
+    jobs.run("backup", answers, FIRST, kvm_backup_target=POOL["target"])
+    assert lab.exec(FIRST, "ls", POOL["target"]).split() == [f"{NAME}_{domain.UUIDString()}"]
+
+
+def test_restore(jobs: Jobs, lab: Lab, run_module: Modules, domain: Any) -> None:
+    lab.exec(FIRST, "mkdir", POOL["target"])
+    assert_success(run_module(FIRST, "kvm_backup", names=[NAME], target=POOL["target"]))
+    answers = {"kvm_select": NAME, "kvm_restore_name": f"{NAME}-copy", "kvm_restore_start": "true"}
+    jobs.run("restore", answers, FIRST, kvm_backup_target=POOL["target"])
+    assert (lab.domain(FIRST, f"{NAME}-copy").isActive(), domain.isActive()) == (1, 0)
+
+
 def test_undelete(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
     with memory_pool(lab, FIRST, f"{NAME}-pool"):
         disks = [{"name": "root", "size": "1MiB", "pool": f"{NAME}-pool"}]

@@ -14,17 +14,23 @@ import importlib
 import inspect
 import json
 import os
+import pydoc
 import re
 import runpy
 import signal
+import subprocess
 import sys
 import tempfile
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import IO, Any
 
 PACKAGE = "ansible_collections.kvmops.datacenter.plugins.modules"
+_FUNCTIONS = (
+    *(f"os.{name}" for name in ("mkdir", "rename", "fsync", "rmdir", "truncate", "unlink")),
+    *("subprocess.Popen.wait", "libvirt_qemu.qemuMonitorCommand"),
+)
 
 
 def main() -> None:
@@ -57,28 +63,52 @@ def main() -> None:
 def kill_after_call(last_call: str, count: int) -> None:
     """Kill this process when a method of libvirt ("class.method") has returned `count` times.
 
-    `last_call` is a regular expression.
+    `last_call` is a regular expression. It can also name functions in `_FUNCTIONS` with their module. If it matches
+    "with children", the child processes are killed first.
     Threads call libvirt one at a time. Otherwise, libvirt could still work on their calls when the next run starts.
     """
-    lock = threading.RLock()
+    lock, process = threading.RLock(), os.getpid()
 
     def wrap(name: str, method: Callable[..., Any]) -> Callable[..., Any]:
         def call(*args: Any, **keywords: Any) -> Any:
             nonlocal count
+            if os.getpid() != process:
+                return method(*args, **keywords)
             with lock:
                 result = method(*args, **keywords)
                 count -= bool(re.fullmatch(last_call, name))
                 if count == 0:
-                    os.kill(os.getpid(), signal.SIGKILL)
+                    kill(re.fullmatch(last_call, "with children") is not None)
                 return result
 
         return call
 
+    for name, owner, function in functions_for(last_call):
+        setattr(owner, function, wrap(name, getattr(owner, function)))
+
+
+def functions_for(last_call: str) -> Iterator[tuple[str, Any, str]]:
+    """Yield the full name, the owner, and the name of all methods of libvirt, and of the functions of a pattern."""
     for class_name in ("virConnect", "virDomain", "virDomainSnapshot", "virStoragePool", "virStorageVol"):
         libvirt_class = getattr(sys.modules["libvirt"], class_name)
-        for name, method in inspect.getmembers(libvirt_class, inspect.isfunction):
+        for name, _method in inspect.getmembers(libvirt_class, inspect.isfunction):
             if not name.startswith("_"):
-                setattr(libvirt_class, name, wrap(f"{class_name}.{name}", method))
+                yield f"{class_name}.{name}", libvirt_class, name
+    for name in _FUNCTIONS:
+        owner, _dot, function = name.rpartition(".")
+        if re.escape(owner) in last_call and re.fullmatch(last_call, name):
+            yield name, pydoc.locate(owner), function
+
+
+def kill(with_children: bool) -> None:
+    """Kill this process."""
+    processes = (
+        subprocess.run(["pgrep", "-P", str(os.getpid())], capture_output=True, check=False).stdout
+        if with_children
+        else b""
+    )
+    for process in (*map(int, processes.split()), os.getpid()):
+        os.kill(process, signal.SIGKILL)
 
 
 def module_utils() -> list[str]:

@@ -94,6 +94,8 @@ class Host:
     def __init__(self, pools):
         self.pools = pools
         self._seen = set()
+        self._target = f"{POOLS['shared']}-backups" if "shared" in pools else "/srv/backups"
+        os.makedirs(self._target, exist_ok=True)
         self.connection = libvirt.open("qemu:///system")
         secret = self.connection.secretDefineXML(f"<secret><uuid>{SECRET_UUID}</uuid></secret>")
         secret.setValue(images.PASSPHRASE.encode())
@@ -112,7 +114,7 @@ class Host:
                 domain.undefineFlags(flags)
 
     def delete_files(self):
-        for folder in ("/srv/media", _RECORDS, *(POOLS[pool] for pool in self.pools)):
+        for folder in ("/srv/media", _RECORDS, self._target, *(POOLS[pool] for pool in self.pools)):
             for entry in os.scandir(folder):
                 (shutil.rmtree if entry.is_dir() else os.unlink)(entry.path)
         # GlusterFS shows the files that the other host has deleted for another moment.
@@ -172,6 +174,12 @@ class Host:
     def create_image(self, *arguments):
         images.create_image(*arguments)
 
+    def backup_target(self):
+        return self._target
+
+    def read_image(self, path):
+        return images.read_disk([(path, "qcow2")])
+
     def remove(self, path):
         os.unlink(path)
 
@@ -203,6 +211,7 @@ def main(is_pair):
     if is_pair:
         shutil.rmtree(SOCKETS, ignore_errors=True)
         shutil.rmtree(POOLS["shared"], ignore_errors=True)
+        shutil.rmtree(host.backup_target(), ignore_errors=True)
 
 
 if __name__ == "__main__":

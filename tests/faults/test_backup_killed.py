@@ -1,0 +1,191 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Killed backups, removals, and restores leave nothing. Older backups stay valid, and the next run succeeds."""
+
+from __future__ import annotations
+
+import random
+import threading
+import time
+
+import pytest
+
+from tests.faults.test_migration_faults import control
+from tests.integration.support.backups import MARKERS, SavedVm, saved
+from tests.integration.support.cleaning import remove_all
+from tests.integration.support.fixtures import assert_success
+from tests.integration.support.marks import marked
+
+__all__ = ["marked", "saved"]
+
+LIBVIRT = (
+    r"vir\w+\.(create|createXML|defineXML|setMetadata|destroy|delete|upload|backupBegin|abortJob|checkpointCreateXML)"
+)
+FILES = r"os\.(mkdir|rename|fsync|rmdir|truncate)"
+STEPS = rf"{LIBVIRT}|{FILES}|subprocess\.Popen\.wait|libvirt_qemu\.qemuMonitorCommand"
+
+
+def is_killed(vm, count, steps=STEPS, **options):
+    """Run kvm_backup until a number of steps. Return False if it has fewer."""
+    try:
+        vm.modules.kill_after_call(vm.host, "kvm_backup", steps, count, **vm.options, **options)
+    except AssertionError as error:
+        if '"failed": true' in str(error):
+            raise
+        return False
+    return True
+
+
+def check_next_backup(vm, number):
+    """Return the reasons of a backup after another write."""
+    vm.io(f"write -P {number % 250 + 1} {number % 60 * 64}k 64k")
+    reasons = vm.reasons(max_increments=200)
+    assert (vm.leftovers(), len(vm.bitmaps())) == ([], 2)
+    return reasons
+
+
+@pytest.mark.parametrize("state", ["running", "stopped"])
+def test_backup_at_each_step(saved, state):
+    """The child process of the module cleans up, and the chain continues."""
+    saved.create(state=state)
+    saved.back_up()
+    count = 1
+    while is_killed(saved, count, max_increments=200):
+        saved.wait_for_guard()
+        assert (saved.leftovers(), len(saved.bitmaps())) == ([], 2), count
+        assert check_next_backup(saved, count) == [None, None], count
+        count += 1
+    assert (count > 15, saved.do(state="verified")["changed"]) == (True, False)
+
+
+@pytest.mark.parametrize("step", ["virDomain.checkpointCreateXML", "virDomain.backupBegin", r"os\.rename"])
+@pytest.mark.parametrize("operation", ["backup", "snapshot"])
+def test_backup_with_its_child_process(saved, step, operation):
+    saved.create(state="running")
+    saved.back_up()
+    saved.modules.kill_after_call(saved.host, "kvm_backup", f"{step}|with children", **saved.options)
+    assert saved.leftovers()
+    if operation == "snapshot":
+        saved.snapshot("s")
+    assert [bool(reason) for reason in check_next_backup(saved, 1)] == [operation == "snapshot"] * 2
+
+
+def test_guest_is_thawed_at_once(saved):
+    saved.ensure(template="t-tiny", pool=saved.pool, nics=[], state="running", wait_for="agent", timeout=900)
+    saved.modules.kill_after_call(saved.host, "kvm_backup", "virDomain.backupBegin", **saved.options)
+    saved.wait_for_guard()
+    assert "thawed" in saved.virsh("qemu-agent-command", '{"execute": "guest-fsfreeze-status"}')
+    assert saved.back_up()["consistency"] == "frozen"
+
+
+def test_pruning_at_each_step(saved):
+    saved.create(state="stopped")
+    for mode in ("full", "incremental", "full", "incremental"):
+        saved.back_up(mode=mode)
+    kept, copy, count = saved.ids()[2:], f"{saved.directory}/copy", 1
+    saved.sh("cp", "-a", saved.target, copy)
+    options = {"state": "pruned", "keep": {"last": 1}}
+    while is_killed(saved, count, rf"{FILES}|os\.unlink", **options):
+        saved.do(state="verified")
+        assert_success(saved.task(**options))
+        assert (saved.ids(), saved.leftovers()) == (kept, [])
+        saved.sh("cp", "-a", f"{copy}/.", saved.target)
+        count += 1
+    assert count > 12
+
+
+@pytest.mark.parametrize("in_place", [False, True])
+def test_restore_at_each_step(saved, in_place):
+    saved.create(state="running", cloud_init={})
+    saved.write(1)
+    saved.write(1, "vdb")
+    saved.back_up()
+    vm = saved if in_place else saved.other("-copy")
+    options, count = {"state": "restored", **({"overwrite": True} if in_place else {"new_name": vm.name})}, 1
+    saved.write(2)
+    saved.write(2, "vdb")
+    while is_killed(saved, count, rf"{LIBVIRT}|os\.rename|subprocess\.Popen\.wait", **options):
+        assert not in_place or saved.read() == saved.read("vdb")
+        assert_success(saved.task(**options))
+        assert (vm.read(), vm.read("vdb"), vm.domain.isActive(), vm.ensure()["changed"]) == (1, 1, in_place, False)
+        assert len(saved.files()) == (3 if in_place else 6), count
+        if in_place:
+            saved.write(2)
+            saved.write(2, "vdb")
+        else:
+            vm.ensure(state="absent", remove_disks=True, trash_days=0)
+        count += 1
+    assert count > 8
+
+
+@pytest.fixture
+def lasting(lab, run_module):
+    """A VM whose pool and target survive a power failure. Its host is not the one that other tests have prepared."""
+    name = "t-backup-lasting"
+    vm = SavedVm(lab, run_module, "h3", name, name, f"/var/tmp/{name}", f"/var/tmp/{name}-target")
+    remove_all(lab.libvirt(vm.host), name)
+    vm.sh("sh", "-c", f"rm -rf {vm.directory} {vm.target}; mkdir {vm.target}")
+    assert_success(run_module(vm.host, "kvm_pool", name=name, target=vm.directory))
+    yield vm
+    remove_all(lab.libvirt(vm.host), name)
+    vm.sh("rm", "-r", vm.directory, vm.target)
+
+
+def kill_libvirtd(vm):
+    vm.sh("systemctl", "kill", "--signal=KILL", "--kill-whom=main", "libvirtd")
+    vm.sh("sh", "-c", "systemctl reset-failed; systemctl restart libvirtd")
+
+
+def cut_power(vm):
+    control(vm.lab, "kill", vm.host)
+    vm.modules.disconnect(vm.host)
+    control(vm.lab, "start", vm.host)
+
+
+FAULTS = {"module": (None, 10), "libvirtd": (kill_libvirtd, 10), "QEMU": (SavedVm.kill_qemu, 7), "host": (cut_power, 3)}
+TASKS = {
+    "backup": {"max_increments": 200},
+    "prune": {"mode": "full", "keep": {"last": 1}},
+    "restore": {"state": "restored", "overwrite": True},
+}
+
+
+def run_with_fault(vm, fault, seconds, options):
+    if fault is None:
+        vm.modules.kill(vm.host, "kvm_backup", seconds, **vm.options, **options)
+        return
+    timer = threading.Timer(seconds, fault, [vm])
+    timer.start()
+    try:
+        assert "exception" not in vm.modules(vm.host, "kvm_backup", **vm.options, **options)
+    except (AssertionError, ValueError):
+        if fault is not cut_power:
+            raise
+    finally:
+        timer.join()
+
+
+@pytest.mark.parametrize("options", TASKS.values(), ids=TASKS)
+@pytest.mark.parametrize(("fault", "times"), FAULTS.values(), ids=FAULTS)
+def test_at_random_moments(lasting, fault, times, options):
+    vm = lasting
+    vm.create(state="running")
+    vm.io("write -P 1 0 4M")
+    vm.back_up()
+    start = time.monotonic()
+    assert_success(vm.task(**options))
+    duration = time.monotonic() - start
+    for number in range(times):
+        vm.io(f"write -P {number + 2} 1M 3M")
+        run_with_fault(vm, fault, random.uniform(0.01, duration), options)
+        vm.sh("sh", "-c", f"for marker in {MARKERS}/*; do flock $marker true; done")
+        result = vm.task(**options)
+        if fault is kill_libvirtd and "libvirt has another job for it" in result.get("msg", ""):
+            # libvirt has restored a job without its description, and has no call that ends it.
+            vm.domain.destroy()
+            result = vm.task(**options)
+        assert_success(result)
+        vm.ensure(state="running")
+        check_next_backup(vm, number)
+        assert (vm.do(state="verified")["changed"], len(vm.files())) == (False, 2)

@@ -1,0 +1,256 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""All ways to restore a backup, and backups that somebody has forged."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from dataclasses import replace
+
+import pytest
+
+from tests.integration.support.backups import saved
+from tests.integration.support.fixtures import TEMPLATE, assert_success
+from tests.integration.support.marks import marked
+from tests.integration.support.vms import plan
+
+__all__ = ["marked", "saved"]
+
+OUTSIDE = "/root/t-backup-outside"
+
+
+def variables_of(vm):
+    """libvirt 9.0 only names the file while the VM runs."""
+    return vm.live.findtext("os/nvram") or f"/var/lib/libvirt/qemu/nvram/{vm.name}_VARS.fd"
+
+
+def state_of(vm):
+    """Return the checksums of the firmware variables, the TPM state, and the seed."""
+    tpm = f"/var/lib/libvirt/swtpm/{vm.domain.UUIDString()}/tpm2/tpm2-00.permall"
+    return [vm.digest(path) for path in (variables_of(vm), tpm, vm.path("vdz"))]
+
+
+def complete_vm(vm):
+    graphics = [{"type": "vnc", "password": "pass0rd"}]
+    vm.create(cloud_init={}, firmware="efi", memory="128MiB", tpm={}, tags=["a"], autostart=True, graphics=graphics)
+    vm.write(1)
+    vm.domain.destroy()
+    vm.flip(variables_of(vm), 60000)
+    vm.back_up()
+    return state_of(vm)
+
+
+def test_deleted_vm(saved):
+    state, before, files = complete_vm(saved), saved.ensure()["vm"], saved.files()
+    saved.delete()
+
+    result = saved.do(state="restored")
+
+    assert "its console has a random password" in result["warnings"][0]
+    assert (saved.ensure()["vm"], saved.files(), saved.read(), state_of(saved)) == (before, files, 1, state)
+    assert saved.config.find("devices/graphics").get("passwd") not in (None, "pass0rd")
+    assert not saved.do(state="restored")["changed"]
+    assert not saved.ensure(cloud_init={}, disks=[{"name": "root", "size": "4MiB"}, {"name": "data"}])["changed"]
+    saved.write(2)
+
+
+def test_in_place(saved):
+    state = complete_vm(saved)
+    saved.flip(variables_of(saved), 60000)
+    disks = [{"name": "root"}, {"name": "data"}, {"name": "later", "size": "4MiB"}]
+    saved.ensure(tags=["b"], disks=disks, state="paused", protected=True)
+    saved.write(2)
+    saved.write(3, "vdc")
+    assert "is protected" in saved.error(state="restored", overwrite=True)
+    saved.ensure(protected=False)
+
+    result = saved.do(state="restored", overwrite=True, start=False, timeout=1)
+
+    assert result["warnings"] == [
+        f"{saved.name}: disk later keeps its present content, because it is not in the backup."
+    ]
+    assert (saved.read(), saved.read("vdc"), state_of(saved), saved.ensure()["vm"]["tags"]) == (1, 3, state, ["a"])
+    assert saved.config.find("devices/graphics").get("passwd") == "pass0rd"
+    names = ["before-restore.tar", "data.qcow2", "root.qcow2"]
+    assert sorted(entry["name"] for entry in saved.trash()) == [f"{saved.name}-{name}" for name in names]
+    assert saved.files() == [
+        f"{saved.name}-{name}" for name in ("data-2.qcow2", "later.qcow2", "root-2.qcow2", "seed-2.iso")
+    ]
+    assert not saved.ensure(cloud_init={}, disks=disks)["changed"]
+    saved.write(4)
+
+
+def test_new_name(saved):
+    state = complete_vm(saved)
+    saved.ensure(nics=[{"network": "default"}], state="paused")
+    saved.back_up()
+    copy = saved.other("-copy")
+
+    saved.do(state="restored", new_name=copy.name)
+
+    assert (copy.read(), state_of(copy)[::2], copy.domain.autostart()) == (1, state[::2], 0)
+    for path in ("uuid/text()", "devices/interface/mac/@address", "devices/disk/source/@file"):
+        assert copy.config.xpath(path)
+        assert set(copy.config.xpath(path)).isdisjoint(saved.config.xpath(path))
+    assert not saved.do(state="restored", new_name=copy.name)["changed"]
+    copy.write(2)
+    assert variables_of(copy) != variables_of(saved)
+    assert saved.read() == 1
+
+
+def test_single_disk(saved):
+    saved.create(state="running")
+    for mark in (1, 2):
+        saved.write(mark)
+        saved.write(mark, "vdb")
+        saved.back_up() if mark == 1 else saved.ensure(tags=["later"])
+    assert "has no disk 'log'; choose from: root, data" in saved.error(state="restored", disks=["log"], overwrite=True)
+
+    result = saved.do(state="restored", disks=["data"], overwrite=True, timeout=1)
+
+    facts = saved.ensure()["vm"]
+    assert (saved.read(), saved.read("vdb"), facts["tags"], facts["state"]) == (2, 1, ["later"], "running")
+    assert "shut down" in plan(result)
+
+
+def test_vm_keeps_its_snapshots(saved):
+    saved.create(state="stopped")
+    saved.write(1)
+    saved.back_up()
+    saved.write(2)
+    saved.snapshot("s")
+    saved.do(state="restored", overwrite=True)
+    assert saved.read() == 1
+    saved.snapshot("s", "reverted")
+    assert saved.read() == 2
+
+
+def test_host_that_only_has_the_directory(saved):
+    saved.ensure(template=TEMPLATE, pool=saved.pool, nics=[], state="stopped")
+    saved.back_up()
+    other = replace(saved, host="h2", target="/srv/copy of the backups")
+    other.sh("sh", "-c", f"rm -rf '{other.target}'; mkdir '{other.target}'")
+    saved.lab.exec("h1", "sh", "-c", f"tar -C {saved.target} -cS . | ssh h2 \"tar -C '{other.target}' -x\"")
+    assert_success(other.modules("h2", "kvm_pool", name="default", target="/var/lib/libvirt/images"))
+    assert f"this host has no pool '{saved.pool}'; set pool to one of" in other.error(state="restored")
+    try:
+        assert other.do(state="verified", boot=True, pool="default", timeout=900)["vms"][0]["booted"] == saved.ids()[0]
+        assert not [name for names in other.lab.names("h2").values() for name in names if "kvmops-verify" in name]
+        other.do(state="restored", pool="default")
+        other.compare(other.image_in(saved.ids()[0]), other.path())
+    finally:
+        other.ensure(state="absent", remove_disks=True, trash_days=0)
+        other.sh("rm", "-r", other.target)
+
+
+def test_guest_that_does_not_boot(saved):
+    saved.create(firmware="efi", memory="128MiB")
+    saved.back_up()
+    before = saved.lab.names(saved.host)
+    assert "did not pass the boot test" in saved.error(state="verified", boot=True, timeout=1)
+    assert saved.lab.names(saved.host) == before
+    assert "kvmops-verify" not in saved.sh("ls", "/var/lib/libvirt/qemu/nvram")
+
+
+def test_renamed_and_recreated_vms(saved):
+    saved.create(state="stopped")
+    saved.write(1)
+    saved.back_up()
+    renamed = saved.other("-new")
+    renamed.ensure(renamed_from=saved.name)
+    assert "is now named" in saved.error(state="restored")
+    assert (renamed.reasons(), len(renamed.ids())) == ([None, None], 2)
+
+    uuid = renamed.domain.UUIDString()
+    renamed.delete()
+    renamed.create(state="stopped")
+    renamed.back_up(keep={"last": 1})
+    assert f"several VMs '{renamed.name}'" in renamed.error(state="restored", overwrite=True)
+    renamed.do(names=[uuid], state="restored", overwrite=True)
+    assert renamed.read() == 1
+
+
+def test_full_pool(saved):
+    saved.create(state="running", disks=[{"size": "64MiB"}])
+    saved.io("write -P 1 0 16M")
+    saved.back_up()
+    saved.io("write -P 2 16M 16M")
+    saved.back_up()
+    files, xml = saved.files(), saved.xml
+    saved.sh("mount", "-o", "remount,size=56M", saved.directory)
+    assert "No space left on device" in saved.error(state="restored", overwrite=True)
+    assert (saved.files(), saved.xml, saved.domain.state()[0]) == (files, xml, 1)
+
+
+def forge(vm, edit=lambda _manifest: None):
+    """Give the only backup the checksums of its present files."""
+    directory = vm.image_in(vm.ids()[0]).rpartition("/")[0]
+    manifest = json.loads(vm.sh("cat", f"{directory}/manifest.json"))
+    for name in manifest["files"]:
+        size = int(vm.sh("stat", "-Lc%s", f"{directory}/{name}"))
+        manifest["files"][name] = {"size": size, "sha256": vm.digest(f"{directory}/{name}")}
+    edit(manifest)
+    text = json.dumps(manifest)
+    sums = {name: file["sha256"] for name, file in manifest["files"].items()}
+    sums["manifest.json"] = hashlib.sha256(text.encode()).hexdigest()
+    lines = "".join(f"{digest}  {name}\n" for name, digest in sorted(sums.items()))
+    for name, content in (("manifest.json", text), ("SHA256SUMS", lines)):
+        vm.lab.exec(vm.host, "tee", f"{directory}/{name}", stdin=content)
+
+
+FORGED_IMAGES = {
+    "backing file": (f"qemu-img create -f qcow2 -b {OUTSIDE} -F raw $0 4M", "has a wrong header"),
+    "data file": (f"qemu-img create -f qcow2 -o data_file={OUTSIDE},data_file_raw=on $0 4M", "has a wrong header"),
+    "other format": ("qemu-img create -f vmdk $0 4M", "has a wrong header"),
+    "link": (f"mv $0 {OUTSIDE}; ln -s {OUTSIDE} $0", "Too many levels of symbolic links"),
+}
+
+
+@pytest.mark.parametrize(("command", "problem"), FORGED_IMAGES.values(), ids=FORGED_IMAGES)
+def test_forged_image(saved, command, problem):
+    saved.create(state="stopped")
+    image = saved.image_in(saved.back_up()["id"])
+    saved.sh("sh", "-ec", f"rm -f {OUTSIDE}; truncate -s 4M {OUTSIDE}; {command}", image)
+    forge(saved)
+    assert problem in saved.error(state="restored", overwrite=True)
+    saved.sh("rm", OUTSIDE)
+
+
+def test_forged_definition(saved):
+    complete_vm(saved)
+    victim = saved.image("victim.qcow2")
+    path = saved.image_in(saved.ids()[0]).replace("vda.qcow2", "domain.xml")
+    variables = variables_of(saved)
+    saved.delete()
+    saved.sh("sh", "-c", f"printf '#!/bin/sh\\ntouch {OUTSIDE}.run' > {OUTSIDE}; chmod +x {OUTSIDE}")
+    before = saved.digest(OUTSIDE)
+    devices = (
+        f"<disk><source file='{OUTSIDE}'/><target dev='vdx'/></disk>"
+        f"<disk device='cdrom'><source file='{OUTSIDE}'/><target dev='sdx'/></disk>"
+        f"<serial type='file'><source path='..{OUTSIDE}'/></serial>"
+        f"<filesystem><source dir='{OUTSIDE}'/><target dir='x'/></filesystem></devices>"
+        f"<commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'><arg value='{OUTSIDE}'/></commandline>"
+    )
+    journal = f"<kvmops:journal><kvmops:volume operation='update' name='{saved.pool}/victim.qcow2'/></kvmops:journal>"
+    xml = saved.sh("cat", path).replace(variables, OUTSIDE).replace("</devices>", devices)
+    xml = xml.replace("</os>", f"<kernel>{OUTSIDE}</kernel></os>").replace("</kvmops:vm>", f"{journal}</kvmops:vm>")
+    saved.lab.exec(saved.host, "tee", path, stdin=xml.replace("/usr/bin/qemu-system-x86_64", OUTSIDE))
+    forge(saved)
+
+    warnings = " ".join(saved.do(state="restored")["warnings"])
+
+    assert f"of its host: kernel, serial, filesystem, commandline, {OUTSIDE};" in warnings
+    assert "it does not get disk vdx" in warnings
+    assert (OUTSIDE in saved.xml, saved.ensure()["changed"], saved.digest(OUTSIDE)) == (False, False, before)
+    saved.sh("sh", "-ec", f"test -e {victim}; test ! -e {OUTSIDE}.run; rm {OUTSIDE}")
+
+
+def test_later_format(saved):
+    saved.create(state="stopped")
+    saved.back_up()
+    forge(saved, lambda manifest: manifest.update(format=2))
+    assert "it has format 2, which needs a later version" in saved.error(state="restored", overwrite=True)
+    assert "is kept until you remove it" in saved.do(keep={"last": 1})["warnings"][0]
+    assert len(saved.ids()) == 2

@@ -1,0 +1,156 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The commands of the pages about backups and restores, with their policies."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from dataclasses import replace
+
+import pytest
+import yaml
+
+from tests.integration.playbooks.running import ROOT, play
+from tests.integration.support.backups import SavedVm
+from tests.integration.support.cleaning import remove_all
+from tests.integration.support.fixtures import assert_success
+from tests.integration.support.marks import memory_pool
+from tools.pages import commands
+
+TIMERS, START, LOG, BACK_UP, AGES, VERIFY, INIT, SEND = commands("backup.md")
+LIST, COPY, IN_PLACE, ALL, FETCH, SUMS, CONVERT = commands("restore.md")
+
+NAME, TARGET = "t-backups", "/srv/shared/t-backups"
+EXAMPLE = re.search(r"```yaml\n(.*?)```", (ROOT / "docs/backup.md").read_text(), re.DOTALL)[1]
+INVENTORY = {**yaml.safe_load(EXAMPLE.replace("/srv/backup", TARGET)), "kvm_manage_hosts": False}
+# Other tests keep VMs on the first host.
+HOSTS = ("h2", "h3")
+
+
+def localized(command):
+    places = {
+        "/srv/backup": TARGET,
+        "db01": f"{NAME}-db",
+        "REPOSITORY": f"{TARGET}-restic",
+        "/srv/offsite": f"{TARGET}-copy",
+    }
+    return re.sub("|".join(places), lambda match: places[match[0]], command)
+
+
+def run(command, *options, code=0, **variables):
+    _program, _option, _inventory, playbook, *arguments = shlex.split(localized(command))
+    inventory = {**INVENTORY, **variables}
+    result = play(playbook.rpartition(".")[2], inventory, *arguments, "--limit", ",".join(HOSTS), *options)
+    assert result.code == code, result.output
+    return result
+
+
+@pytest.fixture
+def vms(lab, run_module):
+    """A database on one host, and a web server on another. Both hosts have a pool with the same name."""
+    pool = f"{NAME}-pool"
+    lab.exec("h2", "sh", "-c", f"rm -rf {TARGET}*; mkdir {TARGET}")
+    with memory_pool(lab, "h2", pool) as directory, memory_pool(lab, "h3", pool):
+        found = [
+            SavedVm(lab, run_module, host, f"{NAME}-{name}", pool, directory, TARGET)
+            for host, name in zip(HOSTS, ("db", "web"))
+        ]
+        for mark, vm in enumerate(found, 1):
+            vm.create(
+                tags=[vm.name.rpartition("-")[2]],
+                disks=[{"name": "root", "size": "4MiB"}, {"name": "swap", "size": "4MiB"}],
+            )
+            vm.write(mark)
+        yield found
+    for host in HOSTS:
+        remove_all(lab.libvirt(host), NAME)
+        assert_success(run_module(host, "_backup_timers", name=host, policies=[]))
+        lab.exec(host, "sh", "-c", f"rm -rf {TARGET}* /var/lib/kvmops-datacenter/migrated/{NAME}*")
+
+
+def test_site_installs_the_timers(lab, run_module):
+    try:
+        run(TIMERS, "--limit=h2")
+        assert lab.exec("h2", "systemctl", "list-timers", "kvmops-backup@*").count(".timer") == 2
+    finally:
+        assert assert_success(run_module("h2", "_backup_timers", name="h2", policies=[]))["changed"]
+
+
+def test_timers(vms):
+    db, web = vms
+    wrong = [{"name": "a", "schedule": "each night"}]
+    assert (
+        "Backup policy 'a': schedule 'each night' is invalid" in run(TIMERS, code=2, kvm_backup_policies=wrong).output
+    )
+    assert (any(run(TIMERS).changed.values()), any(run(TIMERS).changed.values())) == (True, False)
+    assert "02:30:00" in web.sh("systemctl", "show", "--property=TimersCalendar", "kvmops-backup@nightly.timer")
+
+    for vm in (db, web, web):
+        vm.sh(*shlex.split(START))
+    assert ([vm["name"] for vm in db.modules("h2", "kvm_backup_info", target=TARGET)["vms"]], len(web.ids())) == (
+        [web.name],
+        1,
+    )
+    assert f"{web.name}: back up disk root (full: " in web.sh(*shlex.split(LOG))
+
+    # The timer of the other host continues for a VM that has moved.
+    often = [{"name": "nightly", "select": f"{NAME}-web, tag_none", "schedule": "*:*:0/10", "keep": {"last": 2}}]
+    assert_success(web.modules("h3", "kvm_migrate", name=web.name, destination="h2", encryption="none"))
+    assert re.search("tag_none'+ selects no VM yet", run(TIMERS, kvm_backup_policies=often).output)
+    db.sh(
+        "timeout",
+        "600",
+        "sh",
+        "-c",
+        f'until grep -qs \'"host": "h2\' {TARGET}/*/*[0-9]/manifest.json; do sleep 1; done',
+    )
+    assert "databases" not in db.sh("systemctl", "list-timers", "--all", "kvmops-backup@*")
+
+    run(TIMERS, kvm_backup_policies=[])
+    db.sh("systemctl", "stop", "kvmops-backup@nightly.service")
+    replace(web, host="h2").wait_for_guard()
+    assert not db.sh("find", "/etc", "/usr/local/lib", "-name", "kvmops-backup*")
+
+
+def test_back_up_and_restore(vms):
+    db, web = vms
+    assert "has no backup" in run(VERIFY, code=2).output
+    run(BACK_UP)
+    assert db.history()["backups"][0]["excluded_disks"] == ["swap"]
+    assert re.search(rf"{db.name} +h2 +{db.ids()[0]} +\d+ min.*{web.name} +h3 +none", run(AGES).output, re.DOTALL)
+    run(BACK_UP.partition(" -e")[0])
+    assert not any(run(VERIFY).changed.values())
+    assert re.search(rf"{db.name} +{db.ids()[1]} .* {db.domain.UUIDString()}", run(LIST).output)
+
+    db.write(5)
+    run(COPY)
+    assert (db.other("-copy").read(), db.read()) == (1, 5)
+    assert "exists; set 'overwrite: true'" in run(IN_PLACE.rpartition(" -e")[0], code=2).output
+    db.domain.destroy()
+    run(IN_PLACE)
+    assert db.read() == 1
+
+    web.delete()
+    assert "may still exist on h1" in run(ALL, code=2).output
+    assert f"{db.name}: exists on h2" in run(ALL, kvm_restore_host="h2").output
+    assert replace(web, host="h2").read() == 2
+
+
+def test_copy_off_site_and_restore_with_qemu_img(vms):
+    db = vms[0]
+    db.back_up()
+    db.write(7)
+    backup = db.back_up()["id"]
+    db.sh(
+        "sh", "-c", "command -v restic || { apt-get -qq update; apt-get -qq install --no-install-recommends restic; }"
+    )
+    script = "; ".join(map(localized, (INIT, SEND, f"rm -r {TARGET}", FETCH)))
+    db.sh("env", "RESTIC_PASSWORD=password-of-a-test", "sh", "-ec", script)
+    copy = replace(db, target=f"{TARGET}-copy{TARGET}")
+    assert copy.do(state="verified")["vms"][0]["last_good"] == backup
+
+    convert = localized(CONVERT).replace("/var/lib/libvirt/images/", f"{db.directory}/manual-")
+    db.sh("sh", "-ec", f"cd {copy.history()['directory']}/{backup}; {SUMS}; {convert}")
+    db.compare(convert.split()[-1], db.path())

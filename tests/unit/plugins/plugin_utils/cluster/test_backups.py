@@ -1,0 +1,77 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The planners of the playbooks backup and restore."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.backups import plan_backups
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.restore import plan_restore
+
+from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, vm
+
+VMS = {"h1": [vm("db", uuid="u-db", tags=["db"]), vm("web", uuid="u-web")], "h2": [vm("new", uuid="u-new")], "h3": []}
+POLICIES = [{"name": "db", "select": "tag_db", "target": "/db", "keep": {"last": 2}}]
+
+
+def tasks_of(plan):
+    return [(host, task["target"], *task["names"]) for host, part in plan.parts.items() for task in part["tasks"]]
+
+
+@pytest.mark.parametrize(
+    ("settings", "tasks"),
+    [
+        ({}, [("h1", "pool", "db", "web"), ("h2", "pool", "new")]),
+        ({"backup_policies": POLICIES}, [("h1", "/db", "db")]),
+        ({"backup_policies": POLICIES, "select": "on_h1"}, [("h1", "/db", "db"), ("h1", "pool", "web")]),
+        ({"backup_policies": POLICIES, "select": "all", "backup_policy": "db"}, [("h1", "/db", "db")]),
+        ({"backup_policies": POLICIES, "select": "all", "backup_state": "pruned"}, [("h1", "/db", "db")]),
+    ],
+)
+def test_backup(settings, tasks):
+    assert tasks_of(plan_backups(cluster("kvm", VMS, pools=[{"name": "pool", "role": "backup"}], **settings))) == tasks
+
+
+def saved(name, host, *ids, uuid=None):
+    return {"name": name, "uuid": uuid or f"u-{name}", "host": host, "ids": list(ids), "last_good": ids[-1], "age": 60}
+
+
+SAVED = [saved("db", "h1", "1", "2"), saved("lost", "h2.example", "1"), saved("old", "gone", "1")]
+
+
+def restore(backups=SAVED, vms=VMS, **settings):
+    facts = {host: {"backups": {"/t": backups}, "unread_targets": []} for host in vms}
+    return plan_restore(cluster("kvm", vms, facts=facts, backup_target="/t", **settings))
+
+
+@pytest.mark.parametrize(
+    ("settings", "tasks"),
+    [
+        ({}, []),
+        ({"select": "all"}, [("h2", "/t", "u-lost"), ("h3", "/t", "u-old")]),
+        ({"select": "on_h1", "restore_overwrite": True}, [("h1", "/t", "u-db")]),
+        ({"select": "db", "restore_name": "copy", "restore_host": "h3"}, [("h3", "/t", "u-db")]),
+        ({"select": "u-old", "backups": [*SAVED, saved("old", "h1", "2", uuid="other")]}, [("h3", "/t", "u-old")]),
+        ({"select": "lost", "vms": {"h1": []}, "restore_host": "h1"}, [("h1", "/t", "u-lost")]),
+    ],
+)
+def test_restore(settings, tasks):
+    assert tasks_of(restore(**settings)) == tasks
+
+
+@pytest.mark.parametrize(
+    ("settings", "error"),
+    [
+        ({"select": "new"}, "nothing matches 'new'"),
+        ({"select": "db", "restore_backup": "3"}, "have no backup 3; the last are 1, 2"),
+        ({"select": "db", "restore_host": "h2", "restore_overwrite": True}, "db exists on h1"),
+        ({"select": "lost", "vms": {"h1": []}}, "lost may still exist on h2, h3"),
+        ({"select": "all", "restore_name": "copy"}, "applies to one VM"),
+        ({"select": "old", "backups": [*SAVED, saved("old", "h1", "2", uuid="other")]}, "several VMs 'old'"),
+    ],
+)
+def test_refused_restore(settings, error):
+    with pytest.raises(ValidationError, match=error):
+        restore(**settings)
