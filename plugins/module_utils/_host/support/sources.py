@@ -88,10 +88,11 @@ _CLUSTER = {
     "quorum": "corosync-quorumtool -s",
     "links": "corosync-cfgtool -s",
 }
+# Each has one name without a pattern, because journalctl fails if no unit matches.
 _JOURNALS = {
-    "libvirt": "--unit=libvirt* --unit=virt*d.service",
-    "cluster": "--unit=corosync* --unit=pacemaker* --unit=sbd*",
-    "kvmops": "--unit=kvmops-*",
+    "libvirt": "--unit=libvirtd.service --unit=libvirt* --unit=virt*d.service",
+    "cluster": "--unit=corosync.service --unit=corosync* --unit=pacemaker* --unit=sbd*",
+    "kvmops": "--unit=kvmops-events.service --unit=kvmops-*",
     "kernel": "_TRANSPORT=kernel",
 }
 
