@@ -81,7 +81,7 @@ def test_install_change_and_remove(lab, run_module):
     wait_until(lambda: gauges(lab.exec("h1", "cat", LINK))["sample_timestamp_seconds"] > first)
 
     lab.exec("h1", "systemctl", "stop", "kvmops-events")
-    assert plans(install()) == ["start the monitoring"]
+    assert plans(install()) == ["start kvmops-events.service"]
     install(kvm_metrics_directory="/var/tmp/t monitoring/", kvm_history_size="16m")
     assert "kvmops_libvirt_up" in lab.exec("h1", "cat", "/var/tmp/t monitoring/kvmops.prom")
     assert LINK not in files(lab)

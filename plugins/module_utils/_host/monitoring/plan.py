@@ -74,8 +74,9 @@ def _installation(host: Hypervisor, max_size: int, link: str) -> Iterator[Change
         *created_link(link),
     ]
     commands = [_RELOAD, *(["systemctl", action, TIMER, LISTENER] for action in ("enable", "restart"))]
-    is_running = all(unit.is_enabled and unit.is_active for unit in (timer, listener))
-    yield from activated("monitoring", files, _Start("start the monitoring", commands), always=not is_running)
+    stopped = [unit.name for unit in (timer, listener) if not (unit.is_enabled and unit.is_active)]
+    start = _Start(f"start {stopped[0] if len(stopped) == 1 else 'the monitoring'}", commands)
+    yield from activated("monitoring", files, start, always=bool(stopped))
 
 
 def _removal() -> Iterator[Change]:
