@@ -27,6 +27,10 @@ options:
         type: list
         elements: str
         default: []
+      drift:
+        description: Return the pending changes and the missing disks of each VM.
+        type: bool
+        default: false
   timeout:
     description: Maximum time in seconds for a source.
     type: int
@@ -55,7 +59,8 @@ from ..module_utils._system.machine import local_machine
 
 def main() -> None:
     names = {"type": "list", "elements": "str", "default": []}
-    details = {"type": "dict", "options": {"screenshots": names, "records_of": names}}
+    flag = {"type": "bool", "default": False}
+    details = {"type": "dict", "options": {"screenshots": names, "records_of": names, "drift": flag}}
     options = {"details": details, **timeout_option(60), **connection_options()}
     module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report, local_machine(module) as machine:

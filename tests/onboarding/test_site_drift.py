@@ -113,7 +113,7 @@ SEEDS: list[tuple[str, str, str]] = [
         "systemctl disable --now kvmops-console.socket",
         "host h2|h2|changed|start the web console at https://h2:6080/|done|pending",
     ),
-    ("h1", "systemctl stop kvmops-sample.timer", "host h1|h1|changed|start the monitoring|done|pending"),
+    ("h1", "systemctl stop kvmops-sample.timer", "host h1|h1|changed|start kvmops-sample.timer|done|pending"),
     (
         "h1",
         "crm_attribute --name placement-strategy --update minimal",
@@ -148,6 +148,16 @@ def test_no_drift_after_site(datacenter: Cluster) -> None:
     run = run_command(datacenter, TEXT, {})
     assert "No drift on h1, h2." in run.output
     assert run.changed == dict.fromkeys(HOSTS, 0)
+
+
+def test_vms_differ_from_their_own_definitions(datacenter: Cluster, tmp_path: Path) -> None:
+    """The inventory sets neither the option, nor the file of the disk."""
+    file = datacenter.shell("h1", "virsh domblklist shrunk | grep -o '/var.*'").strip()
+    datacenter.shell("h1", f"virsh setvcpus halted 2 --maximum --config; mv {file} /var/tmp/away")
+    result, _output = drift(datacenter, tmp_path / "drift.json", 2)
+    datacenter.shell("h1", f"virsh setvcpus halted 1 --maximum --config; mv /var/tmp/away {file}")
+    found = {(row["name"], row["type"]) for row in result["differences"]}
+    assert found == {("halted", "restart"), ("shrunk", "missing")}, result
 
 
 def test_finds_each_difference_and_changes_nothing(datacenter: Cluster, tmp_path: Path) -> None:

@@ -5,10 +5,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
-from .._drift.findings import CHANGED, MISPLACED, MISSING, Difference, Finding, Unknown
+from ...module_utils._host.monitoring.history import unpack
+from .._drift.findings import CHANGED, MISPLACED, MISSING, RESTART, Difference, Finding, Own, Unknown
 from . import fleet
 from .drift import not_listed
 from .macs import mac_usage
@@ -22,8 +23,8 @@ _WITHOUT_RESTART = {("state", "restarted"): "running", ("state", "reset"): "runn
 
 
 def read(host: Reader) -> dict[str, Any]:
-    """Read the VMs of a host, and the shared images that they use."""
-    return read_state(host, "images")
+    """Read the VMs of a host, the shared images that they use, and their `own` differences."""
+    return {**read_state(host, "images"), "own": host.require("_overview", details={"drift": True})["packed"]}
 
 
 def plan_vms(cluster: Cluster) -> Plan:
@@ -47,7 +48,7 @@ def plan_vms(cluster: Cluster) -> Plan:
                 compared[host].append(_reference(entries[name], options))
     macs = mac_usage({name: host.vms for name, host in cluster.hosts.items()}, [vm for vm, _hosts in listed.values()])
     plan = Plan([Step("vms", filter(compared.get, compared))], fleet.parts_of(cluster, compared, macs["owners"]))
-    plan.findings += _places(cluster, listed, found)
+    plan.findings += (*_places(cluster, listed, found), *_own(cluster, listed))
     plan.findings += [
         not_listed("vm", vm["name"], host, vm["state"]) for host, vm in cluster.vms() if vm["name"] not in listed
     ]
@@ -57,6 +58,18 @@ def plan_vms(cluster: Cluster) -> Plan:
         for name in host.state.get("obsolete", ())
     ]
     return plan
+
+
+def _own(cluster: Cluster, listed: Collection[str]) -> Iterator[Finding]:
+    """Yield where listed VMs differ from their own definitions. Plans only have the options that the inventory sets."""
+    for host in (host for host in cluster.hosts.values() if "own" in host.facts):
+        found = unpack(host.facts["own"])
+        yield from (Unknown(host.name, source, error) for source, error in found["errors"].items())
+        for name in (vm["name"] for vm in host.vms if vm["name"] in listed):
+            for option in found.get("restarts", {}).get(name, ()):
+                yield Own("vm", name, host.name, RESTART, option, "in effect", "pending", f"restart required: {option}")
+            for path in found.get("missing disks", {}).get(name, ()):
+                yield Own("vm", name, host.name, MISSING, path, "present", None, f"the disk {path} does not exist")
 
 
 def _reference(reference: Facts, options: Facts) -> dict[str, Any]:

@@ -23,6 +23,10 @@ class Difference(NamedTuple):
     summary: str
 
 
+class Own(Difference):
+    """A difference between a VM and its own definition. The plan of the VM, if it has changes, says it better."""
+
+
 class Unknown(NamedTuple):
     """Something that was not compared. `name` is an object, a part of the playbook site, or empty for the host."""
 
@@ -45,4 +49,4 @@ class Reached(NamedTuple):
     off: list[str]
 
 
-Finding = Union[Difference, Unknown, Expected, Reached]
+Finding = Union[Difference, Own, Unknown, Expected, Reached]

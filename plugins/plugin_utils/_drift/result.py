@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import Any
 
-from .findings import Difference, Expected, Finding, Reached, Unknown
+from .findings import CHANGED, RESTART, Difference, Expected, Finding, Own, Reached, Unknown
 
 VERSION = 1
 _SILENT = "did not answer, or did not complete the comparison"
@@ -28,7 +28,7 @@ def summarize(findings: Sequence[Finding]) -> dict[str, Any] | None:
     differences: list[dict[str, Any]] = []
     accepted: list[dict[str, Any]] = []
     common = [rule for each in findings if isinstance(each, Expected) for rule in each.accept]
-    for found in sorted({each for each in findings if isinstance(each, Difference)}, key=lambda row: [*map(str, row)]):
+    for found in sorted(_differences(findings), key=lambda row: [*map(str, row)]):
         is_accepted = any(_matches(rule, found) for rule in rules.get(found.host, common))
         (accepted if is_accepted else differences).append(found._asdict())
     return {
@@ -40,6 +40,12 @@ def summarize(findings: Sequence[Finding]) -> dict[str, Any] | None:
         "accepted": accepted,
         "unknown": [each._asdict() for each in sorted(unknown)],
     }
+
+
+def _differences(findings: Sequence[Finding]) -> set[Difference]:
+    planned = {each for each in findings if isinstance(each, Difference) and not isinstance(each, Own)}
+    objects = {each[:3] for each in planned if each.type in (CHANGED, RESTART)}
+    return planned | {each for each in findings if isinstance(each, Own) and each[:3] not in objects}
 
 
 def _matches(rule: Mapping[str, str], difference: Difference) -> bool:

@@ -93,6 +93,23 @@ def _failures(cluster: str, ha: Facts) -> Iterator[Finding]:
         yield finding("ha_failure", cluster, cluster, failure["host"], **parameters)
 
 
+def of_duplicates(name: str, cluster: Cluster) -> Iterator[Finding]:
+    """Yield the names that several hosts have. During a migration, one of the two VMs is paused."""
+    places: dict[str, dict[str, Facts]] = {}
+    for host, vm in cluster.vms():
+        places.setdefault(vm["name"], {})[host] = vm
+    for vm_name, own in places.items():
+        vms = list(own.values())
+        states = sorted(vm["state"] for vm in vms)
+        is_one = len({vm["uuid"] for vm in vms}) == 1
+        is_moving = is_one and (
+            states in (["paused", "running"], ["paused"] * 2) or any(vm["interrupted"] for vm in vms)
+        )
+        if len(own) > 1 and not is_moving:
+            severity = CRITICAL * (is_one and states.count("running") > 1)
+            yield finding("vm_duplicate", vm_name, name, None, severity, hosts=list(own))
+
+
 def of_vm(cluster: str, host: Host, vm: Facts, options: Options, now: int) -> Iterator[Finding]:
     name = vm["name"]
     found = partial(finding, name=name, cluster=cluster, host=host.name)
@@ -101,6 +118,8 @@ def of_vm(cluster: str, host: Host, vm: Facts, options: Options, now: int) -> It
     old = {snapshot: time for snapshot, time in vm["snapshots"].items() if now - time >= options.snapshot_days * DAY}
     if vm["fault"]:
         yield found(f"vm_{vm['fault']}")
+    if missing := host.facts.get("missing disks", {}).get(name):
+        yield found("vm_disk_missing", names=missing)
     if restarts:
         yield found("vm_restart", names=restarts)
     if vm["interrupted"]:

@@ -164,6 +164,7 @@ def _findings(report: model.Report, site: Site, seen: LastSeen, options: Options
     shown = {(vm["host"], vm["name"]) for vm in report["vms"]}
     for name, cluster in site.clusters.items():
         yield from attention.of_absent_hosts(name, cluster, seen)
+        yield from attention.of_duplicates(name, cluster)
         for failed in filter(None, map(site.failed.get, cluster.dead)):
             yield from attention.of_sources(name, failed)
     for name, host in site.hosts():

@@ -24,7 +24,7 @@ def capacity_of(hosts: Sequence[Host], vms: Sequence[Vm]) -> Capacity:
     """Return the capacity of some hosts with their VMs. Pools that share their space count once."""
     if not hosts:
         unknown: Amount = {"total": None, "assigned": None, "used": None}
-        return {"cpu": unknown, "memory": unknown, "storage": unknown}
+        return {"cpu": unknown, "memory": unknown, "storage": {**unknown, "free": None}}
     machines = [host.facts["host"] for host in hosts]
     active = [vm for host in hosts for vm in host.vms if vm["state"] in ("running", "paused")]
     loads = [(host.facts.get("host load"), host.facts["host"]["cpus"]) for host in hosts]
@@ -45,6 +45,7 @@ def capacity_of(hosts: Sequence[Host], vms: Sequence[Vm]) -> Capacity:
             "total": sum(pool["total"] for pool in spaces) or None,
             "assigned": known_sum(vm["storage"] for vm in vms),
             "used": sum(pool["used"] for pool in spaces) if spaces else None,
+            "free": sum(pool["free"] for pool in spaces) if spaces else None,
         },
     }
 

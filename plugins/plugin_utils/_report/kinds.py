@@ -88,6 +88,15 @@ KINDS = {
         CRITICAL, "vm", "Is paused by an I/O error.", "Free or repair its storage, and then resume the VM."
     ),
     "vm_watchdog": Kind(CRITICAL, "vm", "Is paused by its watchdog.", "Check the guest, and restart the VM."),
+    "vm_disk_missing": Kind(
+        CRITICAL, "vm", "Has disks whose files do not exist: {names}.", "Mount their storage, or bring the files back."
+    ),
+    "vm_duplicate": Kind(
+        WARNING,
+        "vm",
+        "Exists on several hosts: {hosts}.",
+        "Keep the one with the data, and rename or undefine the others.",
+    ),
     "vm_restart": Kind(
         WARNING, "vm", "Has changes that need a restart: {names}.", "Restart it with the playbook power."
     ),
@@ -110,7 +119,9 @@ KINDS = {
     ),
     "pool_full": Kind(WARNING, "pool", "Is {percent} full, and has {free} free.", _SPACE),
     "pool_filling": Kind(WARNING, "pool", "Fills up, and has {free} free. Days until it is full: {days}.", _SPACE),
-    "pool_inactive": Kind(WARNING, "pool", "Is not active.", "Run the playbook storage."),
+    "pool_inactive": Kind(
+        WARNING, "pool", "Is not active.", "Run the playbook storage, or 'virsh pool-start' if it is in no inventory."
+    ),
     "volumes_unused": Kind(
         INFO,
         "pool",

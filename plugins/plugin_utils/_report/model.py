@@ -46,10 +46,16 @@ class Amount(TypedDict):
     used: float | None
 
 
+class Space(Amount):
+    """Blocks that a file system reserves are neither used nor `free`."""
+
+    free: float | None
+
+
 class Capacity(TypedDict):
     cpu: Amount
     memory: Amount
-    storage: Amount
+    storage: Space
 
 
 class Series(TypedDict):

@@ -62,6 +62,7 @@ def _without_storage(sources: Sources) -> dict[str, Source]:
 def _on_storage(sources: Sources) -> dict[str, Source]:
     return {
         "disks": partial(vms.each_vm, sources, "the disks", storage.read_disks),
+        "missing disks": partial(vms.each_vm, sources, "the files", storage.missing_disks),
         "unused volumes": storage.read_unused,
         "trash": storage.read_trash,
         "templates": storage.read_templates,
@@ -83,13 +84,18 @@ def _vm_load(host: Hypervisor) -> dict[str, Any]:
     }
 
 
-def read_details(local: Hypervisor, seconds: int, screenshots: Sequence[str], records_of: Sequence[str]) -> str:
-    """Return the screens of the VMs with some UUIDs, and the VMs in the records of other hosts, packed."""
+def read_details(
+    local: Hypervisor, seconds: int, screenshots: Sequence[str], records_of: Sequence[str], drift: bool
+) -> str:
+    """Return the screens of the VMs with some UUIDs, the VMs in the records of other hosts, or drift, packed."""
     sources, wanted = Sources(local), dict[str, Source]()
     if screenshots:
         wanted["screenshots"] = partial(vms.read_screens, screenshots, seconds / 2)
     if records_of:
         wanted["records of other hosts"] = partial(_recorded, records_of)
+    if drift:
+        wanted["missing disks"] = _on_storage(sources)["missing disks"]
+        wanted["restarts"] = _without_storage(sources)["restarts"]
     sources.read(wanted, seconds)
     return _packed(sources)
 

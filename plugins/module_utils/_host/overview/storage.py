@@ -82,6 +82,21 @@ def read_disks(host: Hypervisor, _domain: Any, state: VmState) -> list[Facts]:
     return [{"size": meter.disk_size(state, node), **_image(host, path_of(host, node))} for node in tree.xpath(DISKS)]
 
 
+def missing_disks(host: Hypervisor, _domain: Any, state: VmState) -> list[str]:
+    """Return the files of writable disks that are known not to exist. Devices can appear only when their VM starts."""
+    tree = state.config if state.live is None else state.live
+    paths = [path_of(host, node) for node in tree.xpath(DISKS) if host.is_local and node.get("type") != "network"]
+    return [path for path in paths if path.startswith("/") and not path.startswith("/dev/") and _is_missing(path)]
+
+
+def _is_missing(path: str) -> bool:
+    try:
+        os.stat(path)
+    except OSError as error:
+        return isinstance(error, FileNotFoundError)
+    return False
+
+
 def _image(host: Hypervisor, path: str) -> Facts:
     with suppress(OSError):
         if host.is_local and os.path.isfile(path):

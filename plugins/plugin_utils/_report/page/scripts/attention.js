@@ -51,9 +51,10 @@ function stateTotal(key, items) {
 function resourceTotal(resource) {
   const amounts = report.clusters.map((cluster) => cluster.capacity[resource]).filter(({ total }) => isKnown(total));
   const valuesOf = (key) => amounts.map((amount) => amount[key]);
-  const [total, used, assigned] = ["total", "used", "assigned"].map(valuesOf)
+  const [total, used, assigned, free] = ["total", "used", "assigned", "free"].map(valuesOf)
     .map((values) => values.every(isKnown) ? sum(values) : null);
-  return total > 0 && h("div.total", h("h3", t(`column.${resource}`)), meter({ total, used, assigned }, resource));
+  const bar = () => meter({ total, used, assigned, free }, resource);
+  return total > 0 && h("div.total", h("h3", t(`column.${resource}`)), bar());
 }
 
 export function attention() {

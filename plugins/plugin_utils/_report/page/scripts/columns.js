@@ -87,7 +87,8 @@ export const COLUMNS = {
     },
     ...["owner", "project", "os"].map(optional),
     useOfVm("cpu", (vm) => share(vm.cpu_percent, 100), "vcpus"),
-    useOfVm("memory", (vm) => share(vm.memory_used, vm.memory), "memory"),
+    // The resident memory also has that of QEMU itself.
+    useOfVm("memory", (vm) => share(vm.memory_used && Math.min(vm.memory_used, vm.memory), vm.memory), "memory"),
     useOfVm("storage", (vm) => share(vm.storage_used, vm.storage), "storage"),
   ],
   projects: [

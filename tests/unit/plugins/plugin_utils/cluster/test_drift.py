@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.monitoring.history import pack
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.drift_vms import plan_vms
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._drift.findings import (
     Difference,
@@ -121,3 +122,14 @@ def test_rules_only_apply_to_their_hosts():
     result = summarize([Expected(["h1"], []), Expected(["h2"], [{"kind": "vm"}]), FOUND])
     assert (len(result["differences"]), result["accepted"]) == (1, [])
     assert lines(result)[1].split() == ["vm", "a[1]", "h1", "changed", "title", "x", "\\x1b[2J"]
+
+
+@pytest.mark.parametrize(
+    ("planned", "options"), [([], ["/a.qcow2", "NIC nic0"]), ([FOUND._replace(name="a")], ["title"])]
+)
+def test_vm_differs_from_its_own_definition(planned, options):
+    picture = fleet(ALL, [{"name": "a"}])
+    own = {"restarts": {"a": ["NIC nic0"]}, "missing disks": {"a": ["/a.qcow2"]}, "errors": {}}
+    picture.hosts["h1"].facts["own"] = pack(own)
+    result = summarize([Expected(["h1"], []), *planned, *plan_vms(picture).findings])
+    assert [each["option"] for each in result["differences"]] == options

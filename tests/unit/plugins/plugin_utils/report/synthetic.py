@@ -75,7 +75,7 @@ def _capacity(hosts):
     return {
         "cpu": _amount(64 * hosts, 110 * hosts, 21.5 * hosts),
         "memory": _amount(512 * GIB * hosts, 330 * GIB * hosts, 270 * GIB * hosts),
-        "storage": _amount(4000 * GIB * hosts, 4400 * GIB * hosts, 2500 * GIB * hosts),
+        "storage": {**_amount(4000 * GIB * hosts, 4400 * GIB * hosts, 2500 * GIB * hosts), "free": 1500 * GIB * hosts},
     }
 
 

@@ -73,6 +73,10 @@ def findings(report):
         (overview(STOPPED, Pacemaker=pacemaker(managed("a", "h1", state="stopped", desired_state="stopped"))), None),
         (overview(STOPPED, Pacemaker=pacemaker(managed("a", "h1", state="stopped", held_by="h1"))), None),
         (overview(vm("a", fault="watchdog")), ("critical", "vm_watchdog", "a")),
+        (
+            overview(vm("a"), sources={"missing disks": {"a": ["/a"]}}),
+            ("critical", "vm_disk_missing", "a", ["/a"]),
+        ),
         (overview(vm("a", emulated=True)), ("warning", "vm_emulation", "a")),
         (overview(vm("a"), sources={"QEMU programs": {"a": True}}), ("warning", "vm_restart", "a", ["QEMU"])),
         (
@@ -92,6 +96,15 @@ def findings(report):
 )
 def test_finding(answer, expected):
     assert findings(report_of({"h1": answer})) == ([expected] if expected else [])
+
+
+@pytest.mark.parametrize(
+    ("other", "severity"),
+    [({}, "critical"), ({"uuid": "other"}, "warning"), ({"state": "stopped"}, "warning"), ({"state": "paused"}, None)],
+)
+def test_vm_on_two_hosts(other, severity):
+    report = report_of({"h1": overview(vm("a")), "h2": overview(vm("a", **other))})
+    assert findings(report) == ([(severity, "vm_duplicate", "a", ["h1", "h2"])] if severity else [])
 
 
 def test_hosts_that_are_off_or_outside_are_not_silent():
@@ -132,7 +145,7 @@ def test_shared_space_counts_once():
     assert report["clusters"][0]["capacity"] == {
         "cpu": {"total": 64, "assigned": 4, "used": 16},
         "memory": {"total": 128 * GIB, "assigned": 8 * GIB, "used": 96 * GIB},
-        "storage": {"total": 3000 * GIB, "assigned": 160 * GIB, "used": 500 * GIB},
+        "storage": {"total": 3000 * GIB, "assigned": 160 * GIB, "used": 500 * GIB, "free": 2500 * GIB},
     }
     (shared,) = [each for each in report["pools"] if each["shared"]]
     assert (shared["hosts"], shared["storage"]["assigned"], len(report["pools"])) == (["h1", "h2"], 160 * GIB, 5)
