@@ -103,8 +103,9 @@ def _measured(pools: Mapping[str, Mapping[str, Any]]) -> dict[str, Mapping[str, 
     def measure(name: str) -> None:
         with suppress(OSError):
             status = os.statvfs(pools[name]["path"])
-            capacity, available = status.f_blocks * status.f_frsize, status.f_bfree * status.f_frsize
-            sizes[name] = {"capacity": capacity, "allocation": capacity - available, "available": available}
+            # QEMU does not run as root, and cannot use the reserved blocks.
+            blocks = (status.f_blocks, status.f_blocks - status.f_bfree, status.f_bavail)
+            sizes[name] = {metric: count * status.f_frsize for metric, count in zip(METRICS["pool"], blocks)}
 
     threads = [Thread(target=measure, args=(name,), daemon=True) for name, pool in pools.items() if "path" in pool]
     deadline = time.monotonic() + _FILE_SYSTEM_SECONDS
