@@ -85,7 +85,9 @@ def _report(directory: Path) -> Iterator[tuple[str, str]]:
 
 def summary(path: Path, manifest: Mapping[str, Any]) -> list[str]:
     """Return the lines for the end of the run."""
-    lines = [f"Support bundle: {path} ({path.stat().st_size / 2**20:.1f} MiB, hosts: {len(manifest['hosts'])})"]
+    lines = [
+        f"Support bundle: {path} ({max(path.stat().st_size / 2**20, 0.1):.1f} MiB, hosts: {len(manifest['hosts'])})"
+    ]
     lines += [f"Missing, because they did not answer: {', '.join(manifest['silent'])}"] if manifest["silent"] else []
     lines += [] if manifest["has_report"] else ["The report is missing; see its error above."]
     for host, gaps in manifest["gaps"].items():

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from functools import partial
 
 from ...module_utils._ha.vms.definition import resource_id
@@ -21,12 +21,15 @@ from .vms import LastSeen, has_failed
 
 # A certificate with fewer days is critical.
 _URGENT_DAYS = 7
+_SAMPLE_SECONDS = 600
 
 
-def of_absent_hosts(name: str, cluster: Cluster, seen: LastSeen) -> Iterator[Finding]:
+def of_absent_hosts(name: str, cluster: Cluster, seen: LastSeen, reachable: Collection[str]) -> Iterator[Finding]:
     for host in cluster.dead:
         vms = seen[host]
-        if vms:
+        if host in reachable:
+            yield finding("host_no_libvirt", host, name, host)
+        elif vms:
             yield finding("host_silent", host, name, host, vms=[vm["name"] for vm in vms])
         else:
             yield finding("host_silent_unknown" if vms is None else "host_silent_empty", host, name, host)
@@ -42,7 +45,7 @@ def of_sources(cluster: str, host: Host) -> Iterator[Finding]:
         yield finding("source_failed", host.name, cluster, host.name, source=source, error=str(error))
 
 
-def of_host(cluster: str, host: Host, options: Options) -> Iterator[Finding]:
+def of_host(cluster: str, host: Host, options: Options, now: int) -> Iterator[Finding]:
     def found(kind: str, severity: str = "", **parameters: object) -> Finding:
         return finding(kind, host.name, cluster, host.name, severity, **parameters)
 
@@ -54,6 +57,9 @@ def of_host(cluster: str, host: Host, options: Options) -> Iterator[Finding]:
     yield from [found("host_reboot")] if upkeep.get("reboot") else []
     yield from [] if host.facts["host"]["kvm"] else [found("host_emulation")]
     yield from [found("ha_unavailable", error=host.ha["error"])] if "error" in host.ha else []
+    history = host.results.get("history") or {}
+    if history.get("installed") and not history["problem"] and now - (history["last_sample"] or 0) > _SAMPLE_SECONDS:
+        yield found("monitoring_stale")
     for kind, key in (("certificate_expiring", "certificate_days"), ("console_certificate", "console_days")):
         days = upkeep.get(key)
         if days is not None and days < 0 and key == "certificate_days":

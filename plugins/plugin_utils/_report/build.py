@@ -163,13 +163,13 @@ def _add_quotas(report: model.Report, site: Site) -> None:
 def _findings(report: model.Report, site: Site, seen: LastSeen, options: Options) -> Iterator[model.Finding]:
     shown = {(vm["host"], vm["name"]) for vm in report["vms"]}
     for name, cluster in site.clusters.items():
-        yield from attention.of_absent_hosts(name, cluster, seen)
+        yield from attention.of_absent_hosts(name, cluster, seen, site.failed)
         yield from attention.of_duplicates(name, cluster)
         for failed in filter(None, map(site.failed.get, cluster.dead)):
             yield from attention.of_sources(name, failed)
     for name, host in site.hosts():
         yield from attention.of_sources(name, host)
-        yield from attention.of_host(name, host, options)
+        yield from attention.of_host(name, host, options, report["time"])
         for vm in (vm for vm in host.vms if (host.name, vm["name"]) in shown):
             yield from attention.of_vm(name, host, vm, options, report["time"])
     for pool in report["pools"]:

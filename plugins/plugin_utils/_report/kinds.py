@@ -33,6 +33,9 @@ KINDS = {
     "host_silent": Kind(CRITICAL, "host", "No answer. VMs last seen there: {vms}.", _RECOVER),
     "host_silent_unknown": Kind(CRITICAL, "host", "No answer. No record shows which VMs it has.", _RECOVER),
     "host_silent_empty": Kind(CRITICAL, "host", "No answer. It had no VMs when it was last seen.", _RECOVER),
+    "host_no_libvirt": Kind(
+        CRITICAL, "host", "Its libvirt does not answer. Its VMs may still run.", "Start or restart libvirt on the host."
+    ),
     "host_returning": Kind(WARNING, "host", "Not all of its VMs have returned after its maintenance.", _RETURN),
     "host_maintenance": Kind(WARNING, "host", "In maintenance ({reason}).", _RETURN),
     "host_off": Kind(INFO, "host", "Switched off on purpose.", "To switch it on, run the playbook power."),
@@ -50,6 +53,9 @@ KINDS = {
         "host",
         "The certificate of its web console expires. Days left: {days}.",
         "Run the playbook site. If the certificate is your own, renew it first.",
+    ),
+    "monitoring_stale": Kind(
+        WARNING, "host", "Takes no samples.", "Check 'systemctl status kvmops-sample' and its timer."
     ),
     "source_failed": Kind(
         WARNING, "host", "The report lacks {source}: {error}", "Correct this, and run the report again."

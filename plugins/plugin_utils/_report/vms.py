@@ -63,19 +63,22 @@ def vms_of(cluster: str, host: Host, managed: Mapping[str, Facts]) -> Iterator[V
 
 
 def last_seen(site: Site, present: Sequence[Vm], earlier: Mapping[str, Sequence[Facts]]) -> LastSeen:
-    """Return the VMs in Pacemaker and in the records, or else those in an `earlier` report, unless they have moved."""
+    """Return the VMs in Pacemaker, in the records, and in an `earlier` report, unless they have moved.
+
+    The records name a VM without shared disks only after a run of provision.
+    """
     uuids = {vm["uuid"] for vm in present} - {None}
     found: LastSeen = {}
     for name, cluster in site.clusters.items():
         managed = ha_of(cluster).get("vms", {})
         names = {vm["name"] for vm in present if vm["cluster"] == name and vm["ha"]}
         for host in cluster.dead:
-            recorded = _recorded(cluster, host)
-            others = earlier.get(host) if recorded is None else recorded
-            vms = {vm["name"]: vm for vm in others or () if vm.get("uuid") not in uuids}
+            sources = [vms for vms in (_recorded(cluster, host), earlier.get(host)) if vms is not None]
+            latest = {vm["name"]: vm for vms in reversed(sources) for vm in vms}
+            vms = {vm_name: vm for vm_name, vm in latest.items() if vm.get("uuid") not in uuids}
             vms = {vm: {"name": vm} for vm, entry in managed.items() if entry["host"] == host} | vms
             rows = [_vm(name, host, **vms[vm], ha=vm in managed) for vm in sorted(vms.keys() - names)]
-            found[host] = rows if rows or others is not None else None
+            found[host] = rows if rows or sources else None
     return found
 
 

@@ -107,6 +107,17 @@ def test_vm_on_two_hosts(other, severity):
     assert findings(report) == ([(severity, "vm_duplicate", "a", ["h1", "h2"])] if severity else [])
 
 
+def test_host_without_libvirt_is_not_called_lost():
+    report = report_of({"h1": {"silent": {"failed": True, "msg": "Down."}}})
+    assert [each[1] for each in findings(report)] == ["host_no_libvirt", "source_failed"]
+
+
+@pytest.mark.parametrize(("age", "expected"), [(60, []), (601, [("warning", "monitoring_stale", "h1")])])
+def test_samples_have_stopped(age, expected):
+    details = {"h1": {"history": {**history({}), "last_sample": NOW - age}}}
+    assert findings(report_of({"h1": overview()}, details)) == expected
+
+
 def test_hosts_that_are_off_or_outside_are_not_silent():
     hosts = {"h1": DEAD, "h2": overview(), "h3": None, "h4": None}
     report = report_of(hosts, off={"h3": Host("h3")}, power=Power(closed=["h2"]))
@@ -125,7 +136,8 @@ def test_hosts_that_are_off_or_outside_are_not_silent():
     ("records", "earlier", "ha", "expected"),
     [
         (None, None, [], ("host_silent_unknown", "h1")),
-        ([], [{"name": "deleted"}], [], ("host_silent_empty", "h1")),
+        ([], [], [], ("host_silent_empty", "h1")),
+        ([{"name": "a"}], [{"name": "a"}, {"name": "diskless"}], [], ("host_silent", "h1", ["a", "diskless"])),
         ([{"name": "local"}], None, [managed("ha", "h1")], ("host_silent", "h1", ["ha", "local"])),
         (None, [{"name": "left"}, {"name": "moved", "uuid": "uuid-moved"}], [], ("host_silent", "h1", ["left"])),
     ],
