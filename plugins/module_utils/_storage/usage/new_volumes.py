@@ -89,8 +89,8 @@ def convert_into(
     By default, qemu-img does not flush, so a power failure could damage a copy that counts as complete.
     """
     _require_created(host, path)
-    formats = ("-f", source_format, "-O", image_format)
-    host.run([*launcher, "qemu-img", "convert", "-t", cache, *formats, *options, source, path])
+    rest = ("-t", cache, *options, source, path)
+    host.run([*launcher, "qemu-img", "convert", "-f", source_format, "-O", image_format, *rest])
 
 
 def back_up_into(host: Hypervisor, domain: Any, paths: Sequence[str], xml: str) -> None:

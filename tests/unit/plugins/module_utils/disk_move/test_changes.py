@@ -432,7 +432,8 @@ def test_linked_clone_copies_top_image() -> None:
     assert host.steps == ["note", CREATE, "define"]
     backing = ["-B", "/a/base", "-F", "raw"]
     formats = ["-f", "qcow2", "-O", "qcow2"]
-    assert commands == [["qemu-img", "convert", *formats, "-n", *backing, "/a/root.qcow2", "/b/root.qcow2"]]
+    paths = ["/a/root.qcow2", "/b/root.qcow2"]
+    assert commands == [["qemu-img", "convert", *formats, "-t", "writeback", "-n", *backing, *paths]]
 
 
 def start(host: FakeLibvirt) -> None:
