@@ -42,6 +42,8 @@ releases:
       major_changes:
       - Automation - use the guests as an inventory, also with ``become``, and run
         the playbooks as job templates in AWX.
+      - Backups - make full and incremental backups as plain files, on a schedule and with
+        retention, verify them, and restore VMs. Onboarding installs python3-libnbd.
       - Everyday work - open consoles in the browser, use the guest agent, clone, rename,
         protect, and reset VMs, adopt existing ones, and run hooks.
       - Failures - restart VMs with Pacemaker and fencing, rehearse failovers, and
