@@ -51,7 +51,9 @@ def nbdcopy(vm: str, target: str) -> None:
     """Copy the export of the same kind of job to the same format."""
     with connect("qemu:///system") as host:
         domain, image = host.connection.lookupByName(vm), f"{target}/copy.qcow2"
-        domain.backupBegin(f"<domainbackup mode='pull'><server transport='unix' socket='{SOCKET}'/></domainbackup>")
+        domain.backupBegin(
+            f"<domainbackup mode='pull'><server transport='unix' socket='{SOCKET}'/></domainbackup>", None
+        )
         call("qemu-img", "create", "-q", "-f", "qcow2", image, str(domain.blockInfo("vda")[0]))
         server = ["[", "qemu-nbd", "--cache=unsafe", "-f", "qcow2", image, "]"]
         call("nbdcopy", "--destination-is-zero", "--", f"nbd+unix:///vda?socket={SOCKET}", *server)
