@@ -27,13 +27,16 @@ class ModuleAction(ActionBase):
     def run(self, tmp: Any = None, task_vars: Any = None) -> Result:
         """Run the module, and record its changes."""
         super().run(tmp, task_vars)
-        module = (self._task.resolved_action or self._task.action).rpartition(".")[2]
         if record.ENABLED in (task_vars or {}):
-            return self._compare(module, task_vars)
+            return self._compare(self._module(), task_vars)
         result = self.execute(task_vars)
         if (task_vars or {}).get(_summary.ENABLED) and not self.is_preview:
-            _summary.record(_summary.changes_in(module, self._task.args, result, task_vars["inventory_hostname"]))
+            host = task_vars["inventory_hostname"]
+            _summary.record(_summary.changes_in(self._module(), self._task.args, result, host))
         return result
+
+    def _module(self) -> str:
+        return str(self._task.resolved_action or self._task.action).rpartition(".")[2]
 
     def _compare(self, module: str, task_vars: Any) -> Result:
         """Run the module in check mode for the playbook drift, and record the differences in its plan."""
