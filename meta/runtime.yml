@@ -49,6 +49,8 @@ action_groups:
 
 plugin_routing:
   modules:
+    kvm_backup_info:
+      action_plugin: kvmops.datacenter.kvm_host_info
     kvm_image_info:
       action_plugin: kvmops.datacenter.kvm_host_info
     kvm_media_info:
