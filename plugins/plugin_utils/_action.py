@@ -28,14 +28,14 @@ class ModuleAction(ActionBase):
         """Run the module, and record its changes."""
         super().run(tmp, task_vars)
         if record.ENABLED in (task_vars or {}):
-            return self._compare(self._module(), task_vars)
+            return self._compare(self._short_name(), task_vars)
         result = self.execute(task_vars)
         if (task_vars or {}).get(_summary.ENABLED) and not self.is_preview:
             host = task_vars["inventory_hostname"]
-            _summary.record(_summary.changes_in(self._module(), self._task.args, result, host))
+            _summary.record(_summary.changes_in(self._short_name(), self._task.args, result, host))
         return result
 
-    def _module(self) -> str:
+    def _short_name(self) -> str:
         return str(self._task.resolved_action or self._task.action).rpartition(".")[2]
 
     def _compare(self, module: str, task_vars: Any) -> Result:
