@@ -293,6 +293,10 @@ report:
     description: Age in days from which a snapshot is old.
     type: int
     default: 30
+  kvm_report_backup_days:
+    description: Age in days from which the last good backup of a VM is old.
+    type: int
+    default: 2
   kvm_report_timeout:
     description: Maximum time in seconds for each source on a host. The report names those that take longer.
     type: int

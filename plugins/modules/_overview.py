@@ -27,6 +27,11 @@ options:
         type: list
         elements: str
         default: []
+      backup_targets:
+        description: Directories or pools in which to find the last good backup of each VM.
+        type: list
+        elements: str
+        default: []
       drift:
         description: Return the pending changes and the missing disks of each VM.
         type: bool
@@ -60,7 +65,8 @@ from ..module_utils._system.machine import local_machine
 def main() -> None:
     names = {"type": "list", "elements": "str", "default": []}
     flag = {"type": "bool", "default": False}
-    details = {"type": "dict", "options": {"screenshots": names, "records_of": names, "drift": flag}}
+    lists = dict.fromkeys(("screenshots", "records_of", "backup_targets"), names)
+    details = {"type": "dict", "options": {**lists, "drift": flag}}
     options = {"details": details, **timeout_option(60), **connection_options()}
     module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report, local_machine(module) as machine:

@@ -9,9 +9,11 @@ from typing import Any
 
 from ansible.errors import AnsibleConnectionFailure
 
+from ...module_utils._core.errors import ValidationError
 from ...module_utils._host.monitoring.history import unpack
 from .._report.options import read_options
 from .._report.thumbnails import thumbnails
+from .backups import targets_of
 from .picture import Facts
 from .plan import Reader
 
@@ -39,11 +41,17 @@ def read_details(host: Reader) -> dict[str, Any]:
         "history": history.get("history"),
         "errors": {} if "history" in history else {"history": history.get("msg")},
     }
-    if any(host.values["details"].values()):
-        result = _call(host, "_overview", details=host.values["details"], timeout=read_options(host.settings).timeout)
+    details = dict(host.values["details"])
+    try:
+        details["backup_targets"] = targets_of(host.settings)
+    except ValidationError as error:
+        found["errors"]["backups"] = str(error)
+    if any(details.values()):
+        result = _call(host, "_overview", details=details, timeout=read_options(host.settings).timeout)
         lost: dict[str, Any] = {"errors": {"details": result.get("msg")}}
         values = unpack(result["packed"]) if "packed" in result else lost
         images, errors = thumbnails(values.get("screenshots") or {})
         found["errors"] |= values["errors"] | errors
         found.update(screenshots=images, records=values.get("records of other hosts") or {})
+        found.update(backups=values.get("backups"))
     return found

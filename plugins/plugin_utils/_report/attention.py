@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import partial
 
 from ...module_utils._ha.vms.definition import resource_id
@@ -97,6 +97,18 @@ def _failures(cluster: str, ha: Facts) -> Iterator[Finding]:
     for failure in (failure for own in failures.values() for failure in own):
         parameters = {key: failure[key] for key in ("action", "resource", "reason")}
         yield finding("ha_failure", cluster, cluster, failure["host"], **parameters)
+
+
+def of_backups(cluster: str, host: Host, vms: Sequence[Facts], options: Options, now: int) -> Iterator[Finding]:
+    """Yield VMs without a recent backup, if the host has targets, and could read all of them."""
+    times = host.results.get("backups")
+    if times is None:
+        return
+    if missing := [vm["name"] for vm in vms if vm["uuid"] not in times]:
+        yield finding("backup_missing", host.name, cluster, host.name, vms=missing)
+    for vm in vms:
+        if (days := (now - times.get(vm["uuid"], now)) // DAY) >= options.backup_days:
+            yield finding("backup_old", vm["name"], cluster, host.name, days=days)
 
 
 def of_duplicates(name: str, cluster: Cluster) -> Iterator[Finding]:

@@ -170,7 +170,9 @@ def _findings(report: model.Report, site: Site, seen: LastSeen, options: Options
     for name, host in site.hosts():
         yield from attention.of_sources(name, host)
         yield from attention.of_host(name, host, options, report["time"])
-        for vm in (vm for vm in host.vms if (host.name, vm["name"]) in shown):
+        vms = [vm for vm in host.vms if (host.name, vm["name"]) in shown]
+        yield from attention.of_backups(name, host, vms, options, report["time"])
+        for vm in vms:
             yield from attention.of_vm(name, host, vm, options, report["time"])
     for pool in report["pools"]:
         yield from storage.of_pool(site, pool, options)

@@ -19,6 +19,7 @@ from .text import moment, plain
 # With their full-width forms.
 _FORMULA = tuple("=+-@\uff1d\uff0b\uff0d\uff20")
 _METRICS = ("cpu_percent", "memory_used", "disk_read", "disk_write", "network_receive", "network_transmit", "used")
+_TIMES = ("time", "last_backup")
 _DRIFT = tuple(Difference.__annotations__)
 
 
@@ -30,7 +31,10 @@ def csv_tables(report: Report) -> Iterator[tuple[str, str]]:
             name,
             _text(
                 columns,
-                ([_cell(moment(row[key]) if key == "time" else row[key]) for key in columns] for row in rows),
+                (
+                    [_cell(moment(row[key]) if key in _TIMES and row[key] else row[key]) for key in columns]
+                    for row in rows
+                ),
             ),
         )
     yield "drift", _text(("status", *_DRIFT), ([_cell(value) for value in row] for row in _drift(report)))

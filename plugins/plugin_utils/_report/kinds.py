@@ -111,6 +111,12 @@ KINDS = {
     ),
     "vm_agent_silent": Kind(WARNING, "vm", "Its guest agent does not answer.", "Check whether the guest hangs."),
     "vm_emulation": Kind(WARNING, "vm", "Is emulated, although its host has KVM.", "Change its domain type to kvm."),
+    "backup_missing": Kind(
+        WARNING, "host", "Has VMs without a good backup: {vms}.", "Add them to kvm_backup_policies."
+    ),
+    "backup_old": Kind(
+        WARNING, "vm", "Age of its last good backup in days: {days}.", "Read 'journalctl -t kvmops-backup' on its host."
+    ),
     "snapshots_old": Kind(
         INFO,
         "vm",

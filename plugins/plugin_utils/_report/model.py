@@ -156,6 +156,8 @@ class Vm(TypedDict):
     # As the guest reports them. Without an answer, `os` is that of the definition.
     os: str | None
     hostname: str | None
+    # The time of its last good backup in the targets of its host.
+    last_backup: int | None
     # A PNG image in Base64.
     screenshot: str | None
     # Only day and quarter, and only cpu_percent and memory_used.

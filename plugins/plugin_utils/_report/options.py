@@ -13,7 +13,13 @@ from .._cluster.picture import Facts, words_of
 
 FORMATS = ("text", "json", "csv", "html")
 _DIRECTORY = "~/.cache/kvmops/report"
-_RANGES = {"timeout": (1, 3600), "pool_percent": (1, 100), "warning_days": (0, 3650), "snapshot_days": (0, 3650)}
+_RANGES = {
+    "timeout": (1, 3600),
+    "pool_percent": (1, 100),
+    "warning_days": (0, 3650),
+    "snapshot_days": (0, 3650),
+    "backup_days": (1, 3650),
+}
 
 
 class Options(NamedTuple):
@@ -26,6 +32,7 @@ class Options(NamedTuple):
     pool_percent: int
     warning_days: int
     snapshot_days: int
+    backup_days: int
 
 
 def read_options(settings: Facts) -> Options:

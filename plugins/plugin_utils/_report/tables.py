@@ -24,7 +24,7 @@ COLUMNS = {
     ),
     "vms": (
         *("name", "uuid", "cluster", "host", "state", "ha", "vcpus", "cpu_percent", "memory", "memory_used", "storage"),
-        *("storage_used", "addresses", "project", "owner", "template", "tags", "os", "hostname"),
+        *("storage_used", "addresses", "project", "owner", "template", "tags", "os", "hostname", "last_backup"),
     ),
     "projects": ("name", "vms", "running", "vcpus", "cpu_used", "memory", "memory_used", "storage", "storage_used"),
     "quotas": ("key", "name", "resource", "limit", "used", "complete"),

@@ -130,6 +130,7 @@ _TABLES: Sequence[tuple[str, Mapping[str, Column]]] = (
             **_USE,
             "HOSTNAME": "hostname",
             "OS": "os",
+            "LAST BACKUP": lambda vm: vm["last_backup"] and moment(vm["last_backup"]),
         },
     ),
     (

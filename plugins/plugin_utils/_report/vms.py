@@ -57,6 +57,7 @@ def vms_of(cluster: str, host: Host, managed: Mapping[str, Facts]) -> Iterator[V
             "addresses": host.facts.get("addresses", {}).get(name),
             "os": guest.get("os") or vm["os"],
             "hostname": guest.get("hostname"),
+            "last_backup": (host.results.get("backups") or {}).get(vm["uuid"]),
             "screenshot": host.results.get("screenshots", {}).get(vm["uuid"]),
         }
         yield _vm(cluster, host.name, **{**vm, **load, **values})

@@ -120,6 +120,8 @@ def test_back_up_and_restore(vms):
     run(BACK_UP)
     assert db.history()["backups"][0]["excluded_disks"] == ["swap"]
     assert re.search(rf"{db.name} +h2 +{db.ids()[0]} +\d+ min.*{web.name} +h3 +none", run(AGES).output, re.DOTALL)
+    report = " ".join(play("report", INVENTORY, "--limit", ",".join(HOSTS)).output.split())
+    assert re.findall(r"without a good backup: (\S+)\.", report) == [web.name]
     run(BACK_UP.partition(" -e")[0])
     assert not any(run(VERIFY).changed.values())
     assert re.search(rf"{db.name} +{db.ids()[1]} .* {db.domain.UUIDString()}", run(LIST).output)

@@ -85,14 +85,21 @@ def _vm_load(host: Hypervisor) -> dict[str, Any]:
 
 
 def read_details(
-    local: Hypervisor, seconds: int, screenshots: Sequence[str], records_of: Sequence[str], drift: bool
+    local: Hypervisor,
+    seconds: int,
+    screenshots: Sequence[str],
+    records_of: Sequence[str],
+    backup_targets: Sequence[str],
+    drift: bool,
 ) -> str:
-    """Return the screens of the VMs with some UUIDs, the VMs in the records of other hosts, or drift, packed."""
+    """Return the screens of VMs with some UUIDs, the VMs in the records of other hosts, backups, or drift, packed."""
     sources, wanted = Sources(local), dict[str, Source]()
     if screenshots:
         wanted["screenshots"] = partial(vms.read_screens, screenshots, seconds / 2)
     if records_of:
         wanted["records of other hosts"] = partial(_recorded, records_of)
+    if backup_targets:
+        wanted["backups"] = partial(storage.read_backups, backup_targets)
     if drift:
         wanted["missing disks"] = _on_storage(sources)["missing disks"]
         wanted["restarts"] = _without_storage(sources)["restarts"]

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Any
@@ -22,6 +22,8 @@ from ..._storage.usage.in_use import ImageUse, read_image_use
 from ..._storage.usage.markers import is_marker
 from ..._storage.usage.pool_files import PoolFiles, read_pools
 from ..._template.library.library import DESCRIPTOR, IMAGE, all_templates
+from ..._vm.backup.store import histories_in
+from ..._vm.backup.target import target_directory
 from ..._vm.guest.parallel import run_parallel
 from ..._vm.lifecycle.plan_context import PlanContext
 from ..._vm.lifecycle.state import VmState
@@ -138,3 +140,11 @@ def read_trash(host: Hypervisor) -> dict[str, list[tuple[str, int]]]:
 
 def read_templates(host: Hypervisor) -> list[Facts]:
     return [{"name": found.name, "version": found.version, "former": found.former} for found in all_templates(host)]
+
+
+def read_backups(targets: Sequence[str], host: Hypervisor) -> dict[str, int]:
+    """Return the time of the last good backup in any target, by the UUIDs of the VMs of the host that have one."""
+    uuids = {domain.UUIDString() for domain in host.connection.listAllDomains()}
+    histories = (history for target in targets for history in histories_in(target_directory(host, target)))
+    good = ((history.uuid, history.last_good()) for history in histories if history.uuid in uuids)
+    return dict(sorted((uuid, int(manifest.time.timestamp())) for uuid, manifest in good if manifest))

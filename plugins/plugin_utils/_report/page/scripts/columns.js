@@ -86,6 +86,7 @@ export const COLUMNS = {
       cell: (vm) => vm.addresses.length > 0 && shortList("ul", vm.addresses, 1, (address) => address),
     },
     ...["owner", "project", "os"].map(optional),
+    { ...optional("last_backup"), cell: (vm) => isKnown(vm.last_backup) && time(vm.last_backup, "short") },
     useOfVm("cpu", (vm) => share(vm.cpu_percent, 100), "vcpus"),
     // The resident memory also has that of QEMU itself.
     useOfVm("memory", (vm) => share(vm.memory_used && Math.min(vm.memory_used, vm.memory), vm.memory), "memory"),

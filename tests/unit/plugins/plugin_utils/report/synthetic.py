@@ -129,6 +129,7 @@ def _vm(chance, number, host, periods):
         "tags": [name[:-4]],
         "os": chance.choice(("Debian GNU/Linux 13 (trixie)", "Windows Server 2025")) if runs else None,
         "hostname": f"{name}.example.com" if runs else None,
+        "last_backup": NOW - DAY // 3,
         "screenshot": png(320, 200, number) if runs and number < 200 else None,
         "history": _history(chance, periods, {"cpu_percent": chance.randrange(5, 90), "memory_used": memory}),
     }

@@ -118,6 +118,14 @@ def test_samples_have_stopped(age, expected):
     assert findings(report_of({"h1": overview()}, details)) == expected
 
 
+def test_backups():
+    times = {"uuid-new": NOW - DAY, "uuid-old": NOW - 3 * DAY}
+    hosts = {"h1": overview(vm("new"), vm("none"), vm("old")), "h2": overview(vm("unread"))}
+    report = report_of(hosts, {"h1": {"backups": times}, "h2": {"backups": None}})
+    assert findings(report) == [("warning", "backup_missing", "h1", ["none"]), ("warning", "backup_old", "old", 3)]
+    assert [each["last_backup"] for each in report["vms"]] == [NOW - DAY, None, NOW - 3 * DAY, None]
+
+
 def test_hosts_that_are_off_or_outside_are_not_silent():
     hosts = {"h1": DEAD, "h2": overview(), "h3": None, "h4": None}
     report = report_of(hosts, off={"h3": Host("h3")}, power=Power(closed=["h2"]))
