@@ -25,7 +25,9 @@ def seconds_for(count):
 
 
 def test_round_of_the_role_is_linear(table):
-    base, seconds = (min(seconds_for(count) for _round in range(3)) for count in (500, 5000))
+    """Both figures cover 5,000 VMs. A single small round can end before the garbage collector has to run."""
+    base = min(sum(seconds_for(500) for _cluster in range(10)) / 10 for _round in range(5))
+    seconds = min(seconds_for(5000) for _round in range(5))
     table.add(
         "balance: one round for 5,000 VMs on 500 hosts (CPU time)", seconds, f"{seconds / base:.1f} times 500 VMs"
     )
