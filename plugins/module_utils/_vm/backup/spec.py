@@ -82,9 +82,10 @@ def backup_options() -> dict[str, Any]:
 
 def read_spec(host: Hypervisor, params: Mapping[str, Any]) -> BackupSpec:
     """Return the options of a task. Raise ValidationError if they are invalid."""
+    options = checked_options(params)
     if not host.is_local:
         raise ValidationError(f"The VMs of {host.uri} are not on this machine; run the module on the hypervisor.")
-    spec = BackupSpec(target_directory(host, params["target"]), **checked_options(params))
+    spec = BackupSpec(target_directory(host, params["target"]), **options)
     if spec.scratch and not (os.path.isabs(spec.scratch) and os.path.isdir(spec.scratch)):
         raise ValidationError(f"scratch '{printable(spec.scratch)}' is not a directory; create it, or correct it.")
     return spec
@@ -122,6 +123,10 @@ def _check_combination(spec: BackupSpec) -> None:
     state, word, is_one = spec.state, ALL if spec.state == ABSENT else LATEST, len(spec.names or ()) == 1
     is_id = re.fullmatch(ID, spec.backup) is not None
     problems = {
+        f"max_increments {spec.max_increments} is out of range; set 0 to {MAX_CHAIN}": (
+            not 0 <= spec.max_increments <= MAX_CHAIN
+        ),
+        f"timeout {spec.timeout} is out of range; set at least 1": spec.timeout < 1,
         f"'state: {state}' selects no VMs; set names": spec.names is None and state not in (VERIFIED, PRUNED),
         "'state: pruned' has no rules; set keep": state == PRUNED and not spec.keep,
         f"'state: absent' selects no backup; set backup to its ID, or to {ALL}": state == ABSENT and not spec.backup,
@@ -131,10 +136,6 @@ def _check_combination(spec: BackupSpec) -> None:
         "new_name applies to one VM; set one name in names": spec.new_name and not is_one,
         "a VM with new_name replaces nothing; remove overwrite or new_name": spec.new_name and spec.overwrite,
         "disks is empty; name the disks to restore, or remove it to restore all": spec.disks == [],
-        f"max_increments {spec.max_increments} is out of range; set 0 to {MAX_CHAIN}": (
-            not 0 <= spec.max_increments <= MAX_CHAIN
-        ),
-        f"timeout {spec.timeout} is out of range; set at least 1": spec.timeout < 1,
     }
     for problem in filter(problems.get, problems):
         raise ValidationError(f"{problem}.")

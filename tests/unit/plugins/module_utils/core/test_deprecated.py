@@ -60,6 +60,8 @@ def test_only_the_sizes_of_d43bea4_get_a_unit() -> None:
     assert found.pop("kvm_fleet") == {**defaults, **{f"vms.{path}": unit for path, unit in vm.items()}}
     template = {path.removeprefix("templates."): unit for path, unit in found.pop("kvm_template").items()}
     assert {"defaults.memory": "MiB", "defaults.disks.size": "GiB"}.items() <= template.items() <= defaults.items()
+    # The option has the same meaning in both modules.
+    assert found.pop("kvm_backup") == found["kvm_migrate"]
     assert found == {"kvm_volume": {"capacity": "GiB", "volumes.capacity": "GiB"}, "kvm_migrate": {"bandwidth": "MiB"}}
 
 
