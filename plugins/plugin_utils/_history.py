@@ -91,4 +91,4 @@ def _mean(kind: str, parts: Sequence[Mapping[str, list[Any]]]) -> Series:
 
 def _weighted(values: Sequence[tuple[float | None, int]]) -> float | None:
     known = [(value, weight) for value, weight in values if value is not None]
-    return sum(value * weight for value, weight in known) / sum(weight for _, weight in known) if known else None
+    return sum(value * weight for value, weight in known) / sum(weight for _value, weight in known) if known else None

@@ -40,3 +40,7 @@ class WaitTimeoutError(KvmError):
 
 class ElsewhereError(ValidationError):
     """A VM is on another host, which has not answered."""
+
+
+class DamagedError(KvmError):
+    """A backup cannot be used. The message is the reason, without a solution."""

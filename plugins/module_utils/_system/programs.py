@@ -22,7 +22,21 @@ from .files import WriteFile
 # The interpreter for which the distributions build python3-libvirt.
 PYTHON = "/usr/bin/python3 -BEs"
 _LIBRARY, _INSTALLED = __name__.rsplit(".", 2)[0], "kvmops"
-_MAIN = "import sys\nfrom {module} import main\nsys.exit(main(sys.argv[1:]))\n"
+# In place of Ansible, this gives the library its function to run other programs.
+_MAIN = """\
+import sys
+from {module} import main
+
+def run(command):
+    import subprocess
+    try:
+        done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
+    except OSError as error:
+        return 127, "", str(error)
+    return done.returncode, done.stdout, done.stderr
+
+sys.exit(main(sys.argv[1:], run))
+"""
 
 
 class _WriteProgram(WriteFile):
@@ -33,7 +47,7 @@ class _WriteProgram(WriteFile):
 
 
 def program_file(path: str, module: ModuleType) -> Iterator[WriteFile]:
-    """Yield the change of a program that calls `main(arguments)` of a module. `PYTHON` runs it."""
+    """Yield the change of a program that calls `main(arguments, run)` of a module. `PYTHON` runs it."""
     contents = Path(path).read_bytes() if Path(path).exists() else b"", _archive(module)
     before, after = (content.decode("utf-8", "surrogateescape") for content in contents)
     if before != after:

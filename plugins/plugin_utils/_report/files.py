@@ -71,7 +71,7 @@ def earlier_vms(directory: str) -> dict[str, list[Facts]]:
         report = json.loads(Path(directory, _JSON).read_bytes())
         found: dict[str, list[Facts]] = {}
         for vm in report["vms"] if report["version"] == VERSION else ():
-            values = {key: vm[key] for key, kind in LASTING.items() if type(vm[key]) is kind}
+            values = {key: vm[key] for key, kind in LASTING.items() if isinstance(vm[key], kind)}
             tags = list(map(str, values.get("tags", ())))
             found.setdefault(vm["host"], []).append({**values, "name": values["name"], "tags": tags})
         return found

@@ -85,7 +85,7 @@ def write(path: str, max_size: int, change: Callable[[sqlite3.Connection], Resul
                 return _transaction(path, max_size, change)
             except sqlite3.DatabaseError as error:
                 # Errors that do not mean damage, such as a full disk, have subclasses.
-                if type(error) is not sqlite3.DatabaseError:
+                if isinstance(error, tuple(sqlite3.DatabaseError.__subclasses__())):
                     raise
             os.replace(path, path + DAMAGED)
             return _transaction(path, max_size, change)

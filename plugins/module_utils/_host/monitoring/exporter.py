@@ -66,7 +66,7 @@ def exporter_warnings(link: str, processes: str = "/proc") -> Iterator[str]:
     directory = os.path.dirname(link)
     for file in Path(processes).glob("[0-9]*/cmdline") if link else ():
         with suppress(OSError):
-            program, _, arguments = os.fsdecode(file.read_bytes()).partition("\0")
+            program, _null, arguments = os.fsdecode(file.read_bytes()).partition("\0")
             read = re.findall(f"{_OPTION}[=\0]([^\0]+)", arguments) or _DEFAULTS.get(os.path.basename(program))
             is_exporter = os.path.basename(program) in _DEFAULTS
             if is_exporter and not any(fnmatchcase(directory, os.path.normpath(each)) for each in read or ()):

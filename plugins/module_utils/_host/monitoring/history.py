@@ -130,7 +130,7 @@ def _period(database: sqlite3.Connection, objects: Mapping[int, Any], period: Pe
 
 
 def _series(metrics: Sequence[str], points: Mapping[int, Sequence[Any]]) -> dict[str, Any]:
-    gap = (0, *(None for _ in COLUMNS))
+    gap = (0, *(None for _column in COLUMNS))
     weights, *columns = zip(*(points.get(point, gap) for point in range(min(points), max(points) + 1)))
     means = {name: [rounded(name, value) for value in values] for name, values in zip(metrics, columns)}
     return {"first": min(points), "samples": list(weights), **means}

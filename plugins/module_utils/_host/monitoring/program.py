@@ -12,7 +12,7 @@ from .listener import listen
 from .sampler import sample
 
 
-def main(arguments: Sequence[str]) -> int:
+def main(arguments: Sequence[str], _run: object) -> int:
     """Return the exit code."""
     services = {"sample": sample, "listen": listen}
     if len(arguments) != 2 or arguments[0] not in services or not arguments[1].isdecimal():

@@ -11,14 +11,13 @@ from dataclasses import field
 from typing import Any, BinaryIO
 
 from ..._core.dataclass import dataclass
-from ..._core.errors import KvmError
+from ..._core.errors import DamagedError, KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
 from ..._core.plan import Change, PlanEntry
 from ..._core.progress import Report
 from ..._libvirt.record_store import domain_with
 from .create import bitmap_prefix, created_backups, remove_bitmaps
-from .manifest import DamagedError
 from .progress import Meter
 from .retention import expired, with_parents
 from .store import History, checksum

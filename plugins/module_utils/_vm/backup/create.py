@@ -37,6 +37,7 @@ from ..._xml.xml import parse_xml
 from ..clone.source import frozen_if_possible
 from ..lifecycle.state import require_domain
 from ..snapshot.freeze import FrozenTime, is_frozen
+from .background import ENDS_WITH_RUN
 from .definition import saved_definition, saved_payloads, saved_state
 from .guard import DONE, FREEZING, WORKING, guarded
 from .job import BackupJob, remove_job, scratch_files
@@ -46,7 +47,7 @@ from .sources import Choice, VmSources, choose
 from .spec import BackupSpec
 from .store import History, backing_name, checksum
 from .store_changes import NewBackup, locked_file, remove_partial, try_lock, writing
-from .transfer import CLUSTER, ENDS_WITH_RUN, Export, copy, served
+from .transfer import CLUSTER, Export, copy, served
 
 # qemu-nbd does not wait for the storage. Its file is synchronized while the checksum is computed.
 _WRITING = ("--cache=unsafe", "--discard=unmap", "--detect-zeroes=unmap")
@@ -252,7 +253,7 @@ class _Run:
                 if time.monotonic() >= self._next_check:
                     self._check_closed(before)
 
-            with served(label, [*keys, *_WRITING, image_name(layers, False)]) as sink:
+            with served(self._host, label, [*keys, *_WRITING, image_name(layers, False)]) as sink:
                 return choice.saved(source.size, copy(source, sink, progress), self._tracking.get(disk.target))
 
     @contextmanager
@@ -263,7 +264,9 @@ class _Run:
             return
         with key_arguments(self._host, disk.layers) as keys:
             arguments = [*keys, "--read-only", image_name(disk.layers, False)]
-            with served(f"disk {disk.name} cannot be read; check its images", arguments, choice.bitmap) as export:
+            with served(
+                self._host, f"disk {disk.name} cannot be read; check its images", arguments, choice.bitmap
+            ) as export:
                 yield export
 
     def _create_image(self, choice: Choice, path: str, size: int, keys: Sequence[str], label: str) -> None:

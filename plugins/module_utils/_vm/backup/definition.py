@@ -17,7 +17,7 @@ from collections.abc import Iterator, Mapping
 from copy import deepcopy
 from typing import Any
 
-from ..._core.errors import KvmError
+from ..._core.errors import DamagedError, KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import etree
 from ..._storage.image.image import QCOW2_MAGIC
@@ -28,7 +28,7 @@ from ..._xml.domain.metadata import VmMetadata, edit_metadata, read_metadata
 from ..._xml.xml import parse_xml, remove_all, remove_element, to_xml
 from ..lifecycle.state_files import TPM_STATE, read_state_files, variables_file, variables_for
 from ..lifecycle.volume_names import generated_for
-from .manifest import DOMAIN, IGNITION, MAX_FILE, SEED, TPM_FILES, VARIABLES, DamagedError
+from .manifest import DOMAIN, IGNITION, MAX_FILE, SEED, TPM_FILES, VARIABLES
 from .store import is_plain_image
 
 # Operations and files of the VM at the time of the backup. The journal would delete volumes.

@@ -18,7 +18,7 @@ from hashlib import sha256
 from typing import Any
 
 from ..._core.dataclass import dataclass
-from ..._core.errors import KvmError
+from ..._core.errors import DamagedError
 from ..._core.text import to_json
 
 FORMAT = 1
@@ -33,10 +33,6 @@ MAX_CHAIN = 200
 MAX_FILE = 128 * 1024**2
 _TEXT, _OPTIONAL = r"[^\x00-\x1f\x7f\ud800-\udfff]{1,4096}", r"[^\x00-\x1f\x7f\ud800-\udfff]{0,4096}"
 _DIGEST, _TARGET = r"[0-9a-f]{64}", r"[a-z][a-z0-9]{0,31}"
-
-
-class DamagedError(KvmError):
-    """A backup cannot be used. The message is the reason, without a solution."""
 
 
 class LaterFormatError(DamagedError):
@@ -195,9 +191,10 @@ def _disk(values: Any) -> SavedDisk:
 
 
 def _value(values: Any, key: str, kind: type) -> Any:
-    if not isinstance(values, dict) or type(values.get(key)) is not kind:
+    value = values.get(key) if isinstance(values, dict) else None
+    if not isinstance(value, kind) or isinstance(value, bool) != (kind is bool):
         raise ValueError(f"wrong value of {key}")
-    return values[key]
+    return value
 
 
 def _text(values: Any, key: str, form: str = _TEXT) -> str:

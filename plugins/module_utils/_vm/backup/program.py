@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import json
 import re
-import subprocess
 import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -20,7 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from ..._core.errors import KvmError, ValidationError
-from ..._core.hypervisor import Hypervisor, connect, libvirt_errors
+from ..._core.hypervisor import Hypervisor, Run, connect, libvirt_errors
 from ..._core.text import printable
 from ..._libvirt.domains import all_domain_xml
 from ..._xml.domain.metadata import read_metadata
@@ -49,7 +48,7 @@ def next_elapse(host: Hypervisor, schedule: str, after: datetime) -> datetime | 
     return datetime.fromisoformat(found[1]).replace(tzinfo=timezone.utc) if found else None
 
 
-def main(arguments: Sequence[str]) -> int:
+def main(arguments: Sequence[str], run: Run) -> int:
     """Apply the policy that is the only argument, and return the exit code."""
     try:
         settings = json.loads(Path(SETTINGS).read_bytes())
@@ -58,7 +57,7 @@ def main(arguments: Sequence[str]) -> int:
         policy = next((item for item in settings["policies"] if [item["name"]] == list(arguments)), None)
         if policy is None:
             raise KvmError(f"{SETTINGS} has no such policy; run 'systemctl start kvmops-backup@POLICY'.")
-        with connect(settings["uri"], _run) as host, libvirt_errors("libvirt"):
+        with connect(settings["uri"], run) as host, libvirt_errors("libvirt"):
             return _apply(host, settings, policy)
     except (KvmError, OSError, ValueError) as error:
         _log(_ERROR, str(error))
@@ -102,14 +101,6 @@ def _is_due(host: Hypervisor, schedule: str, target: str, vm: Any) -> bool:
         return True
     due = next_elapse(host, schedule, last.time)
     return due is not None and due <= now
-
-
-def _run(command: list[str]) -> tuple[int, str, str]:
-    try:
-        done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
-    except OSError as error:
-        return 127, "", str(error)
-    return done.returncode, done.stdout, done.stderr
 
 
 def _log(priority: int, text: str) -> None:

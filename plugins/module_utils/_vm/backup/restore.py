@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from copy import deepcopy
 from typing import Any
 
-from ..._core.errors import ValidationError
+from ..._core.errors import DamagedError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
 from ..._core.progress import Report
@@ -48,7 +48,7 @@ from .definition import (
     set_variables,
     state_paths,
 )
-from .manifest import DOMAIN, TPM_FILES, VARIABLES, DamagedError, Manifest, SavedDisk
+from .manifest import DOMAIN, TPM_FILES, VARIABLES, Manifest, SavedDisk
 from .restore_changes import REPLACED, BootCopy, DefineRestored
 from .restore_disks import NewVolumes, attach
 from .sources import data_disks

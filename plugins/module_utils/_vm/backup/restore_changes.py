@@ -7,14 +7,13 @@ from __future__ import annotations
 
 import os
 import re
-import subprocess
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import field
 from typing import Any
 
 from ..._core.dataclass import dataclass
-from ..._core.errors import KvmError
+from ..._core.errors import DamagedError, KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import Change, Room
@@ -38,13 +37,14 @@ from ..lifecycle.power import power_off
 from ..lifecycle.state import config_of, require_domain
 from ..lifecycle.state_files import read_state_files, write_state_files
 from ..snapshot.state_archive import write_state
+from .background import in_background
 from .changes import verify_file
-from .manifest import DamagedError, SavedDisk
+from .manifest import SavedDisk
 from .progress import Meter
 from .store import History
-from .transfer import ENDS_WITH_RUN
 
 REPLACED = "it was replaced by a restore"
+_PROGRESS = re.compile(r"\((\d+)\.\d+/100%\)")
 
 
 @contextmanager
@@ -100,30 +100,28 @@ class RestoreDisk(Change):
             make_room(host, self.pool, self.need)
             CreateVolume(self.pool, self.name, disk.capacity, self.format, secret=disk.secret).apply(host)
             volume = Layer(str(require_volume(host, self.pool, self.name).path()), self.format, disk.secret)
-            self._convert(files.enter_context(key_arguments(host, chain)), chain, volume)
+            self._convert(host, files.enter_context(key_arguments(host, chain)), chain, volume)
 
     def _open(self, files: ExitStack, backup: str) -> Layer:
         file = files.enter_context(self.history.open(backup, self.disk.file))
         verify_file(self.history, backup, self.disk.file, file, self.report, self.bandwidth)
         return Layer(path_to(file.fileno()), "qcow2", self.disk.secret)
 
-    def _convert(self, keys: Sequence[str], chain: Sequence[Layer], volume: Layer) -> None:
+    def _convert(self, host: Hypervisor, keys: Sequence[str], chain: Sequence[Layer], volume: Layer) -> None:
         driver = "luks" if volume.secret and volume.format == "raw" else volume.format
         # Devices contain old data, and the holes of an encrypted raw file are not zero.
         options = [] if driver == "luks" or volume.path.startswith("/dev/") else ["--target-is-zero"]
         options += ["-r", str(self.bandwidth)] if self.bandwidth else []
         names = [image_name(chain, False), image_name([volume])]
         options += ["-n", "-p", "-t", "writeback"]
-        command = [*ENDS_WITH_RUN, "qemu-img", "convert", *keys, *options, "-f", "qcow2", "-O", driver, *names]
-        meter, messages = Meter(self.report, f"{self.vm}: disk {self.disk.name}", self.disk.capacity), []
-        pipes: dict[str, Any] = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-        with subprocess.Popen(command, text=True, errors="replace", **pipes) as process:
-            for line in process.stdout or ():
-                if percent := re.search(r"\((\d+)\.\d+/100%\)", line):
-                    meter.advance(self.disk.capacity * int(percent[1]) // 100)
-                else:
-                    messages += line.split()
-        if process.returncode:
+        command = ["qemu-img", "convert", *keys, *options, "-f", "qcow2", "-O", driver, *names]
+        meter = Meter(self.report, f"{self.vm}: disk {self.disk.name}", self.disk.capacity)
+        with in_background(host, command) as program:
+            while not program.has_ended(1):
+                for percent in _PROGRESS.findall(program.output())[-1:]:
+                    meter.advance(self.disk.capacity * int(percent) // 100)
+            code, messages = program.code(), _PROGRESS.sub("", program.output()).split()
+        if code:
             raise KvmError(
                 f"disk {self.disk.name} was not restored ({printable(' '.join(messages)[-300:])}); check the free "
                 f"space of pool '{self.pool}'{', and the passphrase' if volume.secret else ''}, and run the task again."

@@ -23,7 +23,7 @@ from functools import cached_property
 from hashlib import sha256
 from typing import BinaryIO
 
-from ..._core.errors import KvmError
+from ..._core.errors import DamagedError, KvmError
 from ..._core.text import printable
 from ..._core.units import MIB
 from .manifest import (
@@ -33,7 +33,6 @@ from .manifest import (
     MAX_FILE,
     SUMS,
     UUID,
-    DamagedError,
     File,
     LaterFormatError,
     Manifest,

@@ -9,7 +9,6 @@ Sources: https://libguestfs.org/libnbd-python.3.html, https://www.qemu.org/docs/
 from __future__ import annotations
 
 import os
-import subprocess
 import tempfile
 import time
 from collections import deque
@@ -18,12 +17,12 @@ from contextlib import ExitStack, contextmanager
 from typing import Any
 
 from ..._core.errors import KvmError
+from ..._core.hypervisor import Hypervisor
 from ..._core.libs import import_or_stub
 from ..._core.text import printable
 from ..._core.units import GIB, KIB, MIB
+from .background import Program, in_background
 
-# A program that outlives a killed run would keep its files open.
-ENDS_WITH_RUN = ("setpriv", "--pdeathsig", "KILL")
 # Of the images in backups. Only whole clusters are written, because their backing files are not open.
 CLUSTER = 64 * KIB
 _REQUEST, _WINDOW, _DEPTH = MIB, GIB, 4
@@ -132,34 +131,25 @@ def _clusters(first: int, count: int, spans: Iterable[Span]) -> bytearray:
 
 
 @contextmanager
-def served(label: str, arguments: Sequence[str], bitmap: str = "") -> Iterator[Export]:
+def served(host: Hypervisor, label: str, arguments: Sequence[str], bitmap: str = "") -> Iterator[Export]:
     """Provide a connection to a new qemu-nbd. After the block, it has closed its image."""
-    with tempfile.TemporaryFile() as output, ExitStack() as directory:
+    with ExitStack() as directory:
         socket = f"{directory.enter_context(tempfile.TemporaryDirectory(prefix='kvmops-nbd', dir='/run'))}/socket"
-        command = [*ENDS_WITH_RUN, "qemu-nbd", "-k", socket, *(["--bitmap", bitmap] if bitmap else []), *arguments]
-        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
-
-        def failure() -> KvmError:
-            return KvmError(f"{label} ({printable(' '.join(os.fsdecode(os.pread(output.fileno(), 400, 0)).split()))})")
-
-        try:
-            export = _connect(label, socket, bitmap, process)
-            if export is None:
-                raise failure()
-            directory.close()
-            yield export
-            export.close()
-            if process.wait():
-                raise failure()
-        finally:
-            process.kill()
-            process.wait()
+        command = ["qemu-nbd", "-k", socket, *(["--bitmap", bitmap] if bitmap else []), *arguments]
+        with in_background(host, command) as server:
+            export = _connect(label, socket, bitmap, server)
+            if export is not None:
+                directory.close()
+                yield export
+                export.close()
+            if export is None or server.code():
+                raise KvmError(f"{label} ({printable(' '.join(server.output()[:400].split()))})")
 
 
-def _connect(label: str, socket: str, bitmap: str, process: subprocess.Popen[bytes]) -> Export | None:
+def _connect(label: str, socket: str, bitmap: str, server: Program) -> Export | None:
     """Return the connection as soon as a server listens, or None if it has ended."""
     deadline = time.monotonic() + _STALL_SECONDS
-    while process.poll() is None:
+    while not server.has_ended():
         try:
             return Export(label, socket, bitmap=bitmap)
         except KvmError:
