@@ -162,7 +162,7 @@ def test_keyboard_and_screen_reader(page, show):
     for key in ("Tab", "Tab", "Tab", "Tab", "Enter", "Tab"):
         page.press(key)
     assert page.value("document.activeElement.name") == "vms"
-    for key in ("Tab", "Enter", "Tab", "Enter", "Tab", "Enter", *["Tab"] * 10, "Enter"):
+    for key in ("Tab", "Enter", "Tab", "Enter", "Tab", "Enter", *["Tab"] * 11, "Enter"):
         page.press(key)
     assert page.first("dialog[open] h2") == "VM app0001"
     nodes = page.browser.call("Accessibility.getFullAXTree")["nodes"]

@@ -138,12 +138,20 @@ def served(host: Hypervisor, label: str, arguments: Sequence[str], bitmap: str =
         command = ["qemu-nbd", "-k", socket, *(["--bitmap", bitmap] if bitmap else []), *arguments]
         with in_background(host, command) as server:
             export = _connect(label, socket, bitmap, server)
-            if export is not None:
-                directory.close()
+            if export is None:
+                raise _failure(label, server)
+            directory.close()
+            try:
                 yield export
                 export.close()
-            if export is None or server.code():
-                raise KvmError(f"{label} ({printable(' '.join(server.output()[:400].split()))})")
+                if server.code():
+                    raise _failure(label, server)
+            finally:
+                server.kill()
+
+
+def _failure(label: str, server: Program) -> KvmError:
+    return KvmError(f"{label} ({printable(' '.join(server.output()[:400].split()))})")
 
 
 def _connect(label: str, socket: str, bitmap: str, server: Program) -> Export | None:
