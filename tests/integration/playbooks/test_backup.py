@@ -109,7 +109,7 @@ def test_timers(vms):
     assert "databases" not in db.sh("systemctl", "list-timers", "--all", "kvmops-backup@*")
 
     run(TIMERS, kvm_backup_policies=[])
-    db.sh("systemctl", "stop", "kvmops-backup@nightly.service")
+    db.sh("systemctl", "stop", "kvmops-backup@*.service")
     replace(web, host="h2").wait_for_guard()
     assert not db.sh("find", "/etc", "/usr/local/lib", "-name", "kvmops-backup*")
 
