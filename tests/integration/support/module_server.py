@@ -74,8 +74,11 @@ def kill_after_call(last_call: str, count: int) -> None:
             nonlocal count
             if os.getpid() != process:
                 return method(*args, **keywords)
+            # A thread can wait for a server that needs the other threads to end.
+            is_wait = name == "subprocess.Popen.wait"
+            result = method(*args, **keywords) if is_wait else None
             with lock:
-                result = method(*args, **keywords)
+                result = result if is_wait else method(*args, **keywords)
                 count -= bool(re.fullmatch(last_call, name))
                 if count == 0:
                     kill(re.fullmatch(last_call, "with children") is not None)
