@@ -95,6 +95,7 @@ def _summary(vm: dict[str, Any]) -> dict[str, Any]:
         "nics": nics,
         "ip": status["ip"],
         "snapshots": status.get("snapshots", []),
+        **({"stateless": True} if vm.get("stateless") else {}),
         **({"incomplete": True} if status.get("incomplete") else {}),
         **({"needs": vm["needs"]} if "needs" in vm else {}),
     }
