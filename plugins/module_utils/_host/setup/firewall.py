@@ -170,6 +170,11 @@ def plan_firewall(host: Hypervisor, rules: Rules, warnings: list[str], own: Rule
     elif rules:
         yield from _plan_nftables(host, own, rules, warnings)
         return
+    yield from plan_no_table(own)
+
+
+def plan_no_table(own: RuleSet) -> Iterator[Change]:
+    """Yield the changes that delete a table of nftables, and its unit."""
     files = deleted_files(own.nft_file, own.unit_file)
     if files:
         disable = [["systemctl", "disable", "--now", own.unit]] if read_text(own.unit_file) else []
@@ -228,11 +233,14 @@ def _plan_nftables(host: Hypervisor, own: RuleSet, rules: Rules, warnings: list[
     chains = host.run_unchecked(["nft", "list", "chains"])[1]
     if re.search(r"hook input .*policy drop", chains):
         warnings.append(f"Another nftables table drops incoming packets; it must accept {_described(rules)}.")
-    files = [
-        *managed_file(own.nft_file, list(nftables_lines(own, rules))),
-        *managed_file(own.unit_file, _unit_lines(own)),
-    ]
+    return plan_table(host, own, list(nftables_lines(own, rules)), f"restrict {_described(rules)} with nftables")
+
+
+def plan_table(host: Hypervisor, own: RuleSet, lines: Sequence[str], summary: str) -> list[Change]:
+    """Return the changes that load a table of nftables, now and at each boot."""
+    chains = host.run_unchecked(["nft", "list", "chains"])[1]
+    files = [*managed_file(own.nft_file, lines), *managed_file(own.unit_file, _unit_lines(own))]
     commands = [["systemctl", action, own.unit] for action in ("enable", "reload-or-restart")]
-    load = RunCommands(f"restrict {_described(rules)} with nftables", commands)
+    load = RunCommands(summary, commands)
     is_loaded = f"table inet {own.table} " in chains and read_units(host, own.unit)[0].is_enabled
     return activated(own.operation, files, load, always=not is_loaded)
