@@ -3,6 +3,7 @@ requires_ansible: ">=2.18.0"
 
 action_groups:
   kvm:
+    - _access
     - _backup_timers
     - _balloon
     - _host_power

@@ -11,6 +11,9 @@
       run_once: true
       tags: [always]
 
+    - name: End old rights before a desktop or a UUID gets another user
+      ansible.builtin.import_tasks: tasks/access.yml
+
     - name: Manage the VMs of the pools
       ansible.builtin.import_role:
         name: kvmops.datacenter.vm_fleet
@@ -49,6 +52,9 @@
         label: "{{ __kvm_plan_step.name }}"
       vars:
         __kvm_step: "{{ __kvm_plan_step }}"
+
+    - name: Update the rights of users
+      ansible.builtin.import_tasks: tasks/access.yml
 
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

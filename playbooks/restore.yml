@@ -14,5 +14,8 @@
     - name: Choose the backups and their hosts
       ansible.builtin.import_tasks: tasks/restore/main.yml
 
+    - name: Update the rights of users
+      ansible.builtin.import_tasks: tasks/access.yml
+
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

@@ -96,5 +96,15 @@
       when: >-
         inventory_hostname == kvm_retire_host and kvm_monitoring | default(none) is not none and not kvm_retire_unreachable | default(false) | bool
 
+    - name: Remove the access control of the retired host
+      kvmops.datacenter._access:
+        state: absent
+        name: "{{ inventory_hostname }}"
+        uri: "{{ kvm_uri | default(omit) }}"
+      vars:
+        __kvm_summary: true
+      when: >-
+        inventory_hostname == kvm_retire_host and kvm_access | default(none) is not none and not kvm_retire_unreachable | default(false) | bool
+
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

@@ -9,7 +9,7 @@
   tasks:
     - name: Check the inventory
       kvmops.datacenter._begin:
-        planners: [onboarding, web_console, monitoring, networks, storage, ha, templates, backup_timers, fleet]
+        planners: [onboarding, web_console, monitoring, networks, storage, ha, templates, backup_timers, access, fleet]
       run_once: true
       register: __kvm_site
       tags: [always]

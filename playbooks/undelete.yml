@@ -14,5 +14,8 @@
     - name: Choose the VMs and their hosts
       ansible.builtin.import_tasks: tasks/undelete/main.yml
 
+    - name: Update the rights of users
+      ansible.builtin.import_tasks: tasks/access.yml
+
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

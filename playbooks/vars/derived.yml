@@ -25,6 +25,9 @@ web_console_clients: "{{ kvm_console_clients | default(kvm_management_addresses 
 
 __monitoring_enabled: "{{ kvm_monitoring | default(none) is not none }}"
 
+__access_control_enabled: "{{ kvm_access | default(none) is not none }}"
+access_control_peer_uri: "{{ kvm_peer_uri | default(omit) }}"
+
 __backup_enabled: "{{ kvm_backup_policies | default(none) is not none }}"
 
 template_library_catalog: "{{ kvm_image_catalog | default(kvm_image_catalogue) | default([]) }}"

@@ -64,9 +64,14 @@ class Grant(NamedTuple):
         return self.level == "admin" or any(name == word or fnmatchcase(name, word) for word in getattr(self, option))
 
 
+def is_off(value: Any) -> bool:
+    """Return whether the variable removes the access control. With -e, it is text."""
+    return value is False or (isinstance(value, str) and value.lower() in ("false", "no", "off"))
+
+
 def read_grants(entries: Any, label: str = "kvm_access") -> list[Grant]:
     """Return the grants of the variable. Raise ValidationError if one is invalid."""
-    if entries is None:
+    if entries is None or is_off(entries):
         return []
     if not isinstance(entries, (list, tuple)):
         raise ValidationError(f"{label} is not a list; begin each grant with '- level: '.")

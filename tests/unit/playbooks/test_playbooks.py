@@ -22,7 +22,18 @@ def test_order_and_tags_of_site() -> None:
     ((begin, *_rest),) = [play["tasks"] for play in yaml.safe_load((ROOT / "playbooks" / "site.yml").read_text())]
     files = [ROOT / f"playbooks/tasks/site/{name}.yml" for name in begin["kvmops.datacenter._begin"]["planners"]]
     tags = [tag for file in files for task in yaml.safe_load(file.read_text()) for tag in task["tags"]]
-    assert tags == ["hosts", "console", "monitoring", "networks", "pools", "ha", "templates", "backup", "vms"]
+    assert tags == [
+        "hosts",
+        "console",
+        "monitoring",
+        "networks",
+        "pools",
+        "ha",
+        "templates",
+        "backup",
+        "access",
+        *["vms"] * 3,
+    ]
 
 
 @pytest.mark.parametrize("file", [*PLAYBOOKS, *TASKS], ids=lambda file: "/".join(file.parts[-3:]))
@@ -30,7 +41,8 @@ def test_every_task_passes_the_uri(file: Path) -> None:
     text = file.read_text()
     # Tasks such as "kvm_pool: *pool" use the arguments of another task, and "kvm_pool: "{{ defaults }}"" is no task.
     calls = re.findall(
-        r'^ +kvmops\.datacenter\.(?:kvm_\w+|_backup_timers|_balloon|_monitoring|_recover|_web_console):(?! [*"])',
+        r"^ +kvmops\.datacenter\.(?:kvm_\w+|_access|_backup_timers|_balloon|_monitoring|_recover|_web_console)"
+        r':(?! [*"])',
         text,
         re.MULTILINE,
     )

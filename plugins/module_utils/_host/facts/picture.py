@@ -22,6 +22,7 @@ from .offer import Offer
 
 PARTS = ("addresses", "capacity", "ha", "images", "names", "placement", "records", "snapshots", "templates")
 _NEEDS = ("pool", "vcpus", "memory", "cpu", "memory_backing", "numatune", "nics")
+_FILTER_KEYS = ("filter", "security_groups")
 _VM_KEYS = ("name", "state", "uuid", "vcpus", "memory", "template", "fleet", "project", "owner", "tags", "metadata")
 
 
@@ -95,7 +96,8 @@ def _summary(vm: dict[str, Any]) -> dict[str, Any]:
         "nics": nics,
         "ip": status["ip"],
         "snapshots": status.get("snapshots", []),
-        **({"stateless": True} if vm.get("stateless") else {}),
+        **({"stateless": True} if any(disk.get("transient") for disk in vm["disks"]) else {}),
+        **({"filtered": True} if any(nic.get(key) for nic in vm["nics"] for key in _FILTER_KEYS) else {}),
         **({"incomplete": True} if status.get("incomplete") else {}),
         **({"needs": vm["needs"]} if "needs" in vm else {}),
     }

@@ -1,0 +1,3 @@
+---
+# Turns on the polkit driver of a host, with one user.
+{}
