@@ -9,6 +9,9 @@ from collections.abc import Sequence
 
 from .errors import ValidationError
 
+# Key of the option `metadata` with the user who has created a VM through self_service. No purge deletes it.
+REQUESTED_BY = "requested_by"
+
 
 def check_purge(fleet: str, unlisted: Sequence[str], members: int, limit: int, place: str, options: str) -> None:
     """Raise ValidationError if a purge deletes all `members` of a fleet, or several and more than `limit` percent.

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
-from ...module_utils._core.purge import check_purge
+from ...module_utils._core.purge import REQUESTED_BY, check_purge
 from .._vm_pools import pool_vms
 from . import quotas, scheduling, waking
 from .lists import Lists
@@ -65,6 +65,7 @@ def plan_fleet(cluster: Cluster) -> Plan:
         selected, unknown = origins.without_unknown(_selected(cluster, vms, settings, origins))
         managed, notes = _without_skipped(cluster, selected, recorded, origins)
         plan.notes += [*unknown, *notes]
+        refuse(_taken_by_users(cluster, selected) if settings["name"] else ())
         lists.add(hosts, managed, origins)
     refuse(_taken_uuids(cluster, listed))
     purged = _purged(cluster, listed)
@@ -118,6 +119,20 @@ def _taken_uuids(cluster: Cluster, listed: Sequence[Facts]) -> Iterator[str]:
         host, name = holders.get(str(vm.get("uuid")).lower(), ("", ""))
         if name and str(vm["name"]) not in known and str(vm.get("renamed_from")) != name:
             yield f"VM '{vm['name']}': its UUID belongs to '{name}' on {host}; use that name, or set renamed_from."
+
+
+def _is_requested(vm: Facts) -> bool:
+    return REQUESTED_BY in (vm.get("metadata") or {})
+
+
+def _taken_by_users(cluster: Cluster, listed: Sequence[Facts]) -> Iterator[str]:
+    """Yield a problem for each entry that would adopt the VM of a user by accident. That user is root in the guest."""
+    owners = {vm["name"]: vm["owner"] for _host, vm in cluster.vms() if _is_requested(vm) and not vm["fleet"]}
+    for name in (str(vm["name"]) for vm in listed if str(vm["name"]) in owners and vm.get("owner") is None):
+        yield (
+            f"VM '{name}': a user has created it through self_service; choose another name, or set "
+            f"'owner: {owners[name]}' to manage this VM."
+        )
 
 
 def in_batches(host: Host) -> bool:
@@ -207,12 +222,13 @@ def _purged(cluster: Cluster, listed: Sequence[Facts]) -> dict[str, list[str]]:
         if host.settings["purge"] and not host.settings["select"]:
             fleet = host.settings["name"]
             fleets.setdefault(fleet, host.settings)
-            purged[host.name] = [vm["name"] for vm in host.vms if vm["fleet"] == fleet and vm["name"] not in names]
+            members = (vm["name"] for vm in host.vms if vm["fleet"] == fleet and not _is_requested(vm))
+            purged[host.name] = [name for name in members if name not in names]
     for fleet, settings in fleets.items():
-        members = {vm["name"] for _host, vm in cluster.vms() if vm["fleet"] == fleet}
+        found = {vm["name"] for _host, vm in cluster.vms() if vm["fleet"] == fleet and not _is_requested(vm)}
         if not settings["purge_all"]:
             try:
-                check_purge(fleet, sorted(members - names), len(members), settings["purge_limit"], "", _OPTIONS)
+                check_purge(fleet, sorted(found - names), len(found), settings["purge_limit"], "", _OPTIONS)
             except ValidationError as error:
                 raise ValidationError(f"{error} Nothing was changed.") from None
     return purged

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
-from ..._core.purge import check_purge
+from ..._core.purge import REQUESTED_BY, check_purge
 from ..._libvirt.domain_status import DomainStatus, all_statuses
 from .ha import is_in_cluster
 from .migrated import ignore_records
@@ -64,6 +64,6 @@ def _members(statuses: Mapping[str, DomainStatus], names: Iterable[str], fleet: 
 
 
 def _fleet_of(status: DomainStatus) -> str | None:
-    """Return the fleet of a VM, or None if it has none or no longer exists."""
+    """Return the fleet of a VM, or None if it has none, no longer exists, or was requested by a user."""
     state = lookup_or_none(lambda _name: read_domain(status), status.domain.name(), NO_DOMAIN)
-    return state.fleet if state else None
+    return state.fleet if state and REQUESTED_BY not in state.record.get("metadata", {}) else None
