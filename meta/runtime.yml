@@ -12,6 +12,7 @@ action_groups:
     - _overview
     - _read
     - _recover
+    - _request
     - _web_console
     - kvm_backup
     - kvm_backup_info

@@ -111,6 +111,24 @@ __awx_job_templates:
     survey:
       kvm_retire_host: *host
       kvm_retire_unreachable: { question_name: The host has failed (do not evacuate it), type: multiplechoice, choices: *boolean, default: "false" }
+  self_service:
+    description: Send any request of a user. Whoever may run this template can read all its jobs.
+    survey:
+      kvm_request_action:
+        question_name: Action
+        type: multiplechoice
+        choices: [list, start, stop, restart, console, take, return, create, resize, snapshot, restore, delete_snapshot, delete]
+        required: true
+      kvm_request_name: { question_name: "VM, or desktop pool (for take)", type: text }
+      kvm_request_force: { question_name: "Power off if necessary (for stop and restart)", type: multiplechoice, choices: *boolean }
+      kvm_request_template: { question_name: Template (for create), type: text }
+      kvm_request_ssh_key: { question_name: Your SSH public key (for create), type: text, min: 0, max: 4096 }
+      kvm_request_network: { question_name: "Network (for create, if you have several)", type: text }
+      kvm_request_pool: { question_name: "Storage pool (for create, if you have several)", type: text }
+      kvm_request_vcpus: { question_name: Virtual CPUs (for create and resize), type: integer, min: 1, max: 9999 }
+      kvm_request_memory: { question_name: "Memory, such as 4GiB (for create and resize)", type: text }
+      kvm_request_disk: { question_name: "Disk, such as 40GiB (for create and resize)", type: text }
+      kvm_request_snapshot: { question_name: "Snapshot (for snapshot, restore, and delete_snapshot)", type: text }
   site:
     description: Apply the whole inventory.
     survey: *onboard

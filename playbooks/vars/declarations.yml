@@ -350,6 +350,62 @@ bundle:
     type: bool
     default: true
 
+self_service:
+  kvm_access:
+    description: Grants of levels to users and groups.
+    type: raw
+  kvm_self_service_quota:
+    description: Limits for each power user who is no `owner` in `kvm_quotas`, with the same options.
+    type: dict
+  kvm_self_service_defaults:
+    description: Options of `kvm_vm` for the VMs that users create. `kvm_vm_defaults` does not apply to them.
+    type: dict
+  kvm_self_service_snapshots:
+    description: Number of snapshots of a VM from which its user cannot create more.
+    type: int
+    default: 3
+  kvm_self_service_inventory:
+    description: Absolute paths of the inventory for `kvm-request`. The default is that of `self_service_setup`.
+    type: list
+  kvm_self_service_environment:
+    description: Environment variables for Ansible in `kvm-request`, such as `ANSIBLE_VAULT_PASSWORD_FILE`.
+    type: dict
+
+requests:
+  kvm_request_action:
+    description: What to do, such as `list` or `start`.
+    type: raw
+  kvm_request_name:
+    description: Name of the VM, or of the desktop pool for `take`.
+    type: raw
+  kvm_request_force:
+    description: Power the VM off if it does not shut down.
+    type: raw
+  kvm_request_template:
+    description: Template of a new VM.
+    type: raw
+  kvm_request_vcpus:
+    description: Number of virtual CPUs.
+    type: raw
+  kvm_request_memory:
+    description: Size of the memory.
+    type: raw
+  kvm_request_disk:
+    description: Size of the first disk.
+    type: raw
+  kvm_request_network:
+    description: Network of a new VM.
+    type: raw
+  kvm_request_pool:
+    description: Storage pool of a new VM.
+    type: raw
+  kvm_request_ssh_key:
+    description: SSH public key for the login to a new VM.
+    type: raw
+  kvm_request_snapshot:
+    description: Name of a snapshot.
+    type: raw
+
 awx:
   kvm_awx_project_url:
     description: URL of the Git repository with your inventory.

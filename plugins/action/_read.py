@@ -102,10 +102,10 @@ class ActionModule(ActionBase):
         passed = {key: value for key, value in host.passed.items() if value}
         return with_variables(self, {**result, "enabled": True, **facts, **passed}, variables)
 
-    def run_module(self, name: str, arguments: dict[str, Any], task_vars: Any) -> Result:
-        """Run a module in check mode, with its action plugin."""
+    def run_module(self, name: str, arguments: dict[str, Any], task_vars: Any, check_mode: bool = True) -> Result:
+        """Run a module, by default in check mode, with its action plugin."""
         task, loader = self._task.copy(), self._shared_loader_obj.action_loader
-        task.action, task.args, task.check_mode, task.diff = name, arguments, True, False
+        task.action, task.args, task.check_mode, task.diff = name, arguments, check_mode, False
         action = loader.get(
             name if loader.has_plugin(name) else "ansible.builtin.normal",
             task=task,

@@ -50,7 +50,7 @@ def linters(runner: Runner) -> dict[str, list[str]]:
         "ruff-format": ["ruff", "format", "--check", "."],
         "mypy-plugins": ["mypy", f"{linked}/plugins"],
         "mypy-tools": ["env", f"MYPYPATH={library}", "mypy", "tools", "roles/ha_watchdog/files/VirtualDomain"],
-        "mypy-console": ["mypy", "roles/web_console/files"],
+        "mypy-console": ["mypy", "roles/web_console/files", "playbooks/files"],
         "mypy-eda": ["mypy", "extensions/eda/plugins/event_source/events.py"],
         "mypy-lab": ["mypy", "--package", "kvmlab"],
         "yamllint": ["yamllint", "--strict", "."],

@@ -53,12 +53,12 @@ def run(command: str, directory: Path, code: int = 0, **variables: str) -> str:
     return process.stdout
 
 
-def set_up(awx: FakeAwx, home: Path, programs: str = "", **variables: str) -> str:
+def set_up(awx: FakeAwx, home: Path, programs: str = "", options: str = "", **variables: str) -> str:
     """Run the playbook. As on the lab hosts, the archives and the bytecode of modules are only created once."""
     cache = (SUPPORT / "usercustomize.py").read_text()
     (home / "sitecustomize.py").write_text(f"{cache}FOLDER = '{home}/bytecode'\n")
     return run(
-        f"{programs}{SETUP} -vvv",
+        f"{programs}{SETUP} -vvv {options}",
         home,
         CONTROLLER_HOST=f"http://127.0.0.1:{awx.server_port}",
         CONTROLLER_OAUTH_TOKEN="fake-token",
@@ -93,7 +93,10 @@ def home(tmp_path: Path) -> Path:
 
 
 def test_every_playbook_has_a_job_template() -> None:
-    assert set(JOB_TEMPLATES) == {file.stem for file in ROOT.glob("playbooks/*.yml")} - {"awx_setup"}
+    assert set(JOB_TEMPLATES) == {file.stem for file in ROOT.glob("playbooks/*.yml")} - {
+        "awx_setup",
+        "self_service_setup",
+    }
 
 
 def test_surveys_set_variables_of_the_playbooks() -> None:

@@ -101,7 +101,9 @@ def _plan_vm(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> 
 def deletion_of(state: VmState, reason: str, context: PlanContext) -> Deletion:
     """Return the entry of a VM in the trash. An interrupted deletion continues with its entry."""
     labels = {
-        name: state.record[name] for name in ("fleet", "project", "tags", "former_names") if state.record.get(name)
+        name: state.record[name]
+        for name in ("fleet", "project", "owner", "tags", "former_names")
+        if state.record.get(name)
     }
     labels["uuid"] = state.config.findtext("uuid")
     labels.update(seed_identity(state.config, context))
