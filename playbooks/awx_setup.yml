@@ -9,6 +9,8 @@
     ansible_become: false
     __awx_name: "{{ kvm_awx_name | default('kvm') }}"
     __awx_organization: "{{ kvm_awx_organization | default('Default') }}"
+    # Identifies the teams and job templates that follow the grants.
+    __awx_managed: Follows kvm_access of {{ __awx_name }} in {{ __awx_organization }}.
   tasks:
     - name: Check the control node
       kvmops.datacenter._begin:
@@ -127,6 +129,10 @@
             {%- endfor -%}
             {{ spec }}
       loop: "{{ __awx_job_templates | list }}"
+
+    - name: Give the levels of kvm_access to teams and users
+      ansible.builtin.include_tasks: tasks/awx/access.yml
+      when: groups.kvm_hosts | map('extract', hostvars) | selectattr('kvm_access', 'defined') | list | length > 0
 
     - name: Create the workflow
       awx.awx.workflow_job_template:

@@ -23,8 +23,20 @@ class FakeAwx(HTTPServer):
         self._create("organizations", {"name": "Default"})
         self._create("credential_types", {"name": "Machine"})
 
+    def add_users(self, *names: str) -> None:
+        for name in names:
+            self._create("users", {"username": name})
+
+    def holders(self, obj: Object, role: str, kind: str) -> list[Object]:
+        """Return the users or the teams that have a role of an object."""
+        numbers = self.objects[obj["summary_fields"]["object_roles"][f"{role}_role"]["id"]].get(kind, [])
+        return [self.objects[number] for number in numbers if self.objects[number]]
+
     def find(self, endpoint: str, **fields: str) -> list[Object]:
         """Return the objects of an endpoint that have these values."""
+        fields = {
+            key.removeprefix("or__"): value for key, value in fields.items() if key not in ("page_size", "or__id")
+        }
         query = {"endpoint": endpoint.removeprefix("unified_"), **fields}
         return [obj for obj in self.objects if all(str(obj.get(key)) == value for key, value in query.items())]
 
@@ -39,6 +51,9 @@ class FakeAwx(HTTPServer):
         if not path:
             return self._create(endpoint, body)
         obj = self.objects[int(path[0])]
+        if method == "DELETE":
+            obj.clear()
+            return 204, {}
         if len(path) > 1:
             return self._related(obj, path[1], body)
         obj.update(body)
@@ -52,16 +67,24 @@ class FakeAwx(HTTPServer):
         identity = {"id": len(self.objects), "endpoint": endpoint, "type": endpoint[:-1], "url": url}
         status = {"related": {"survey_spec": f"{url}survey_spec/"}, "summary_fields": {}, "scm_revision": ""}
         self.objects.append({**body, **identity, **status})
-        return 201, _without_secrets(self.objects[-1])
+        created = self.objects[-1]
+        for role in {"teams": ["member_role"], "job_templates": ["execute_role"]}.get(endpoint, ()):
+            created["summary_fields"]["object_roles"] = {role: self._create("roles", {})[1]}
+        return 201, _without_secrets(created)
 
     def _related(self, obj: Object, name: str, body: Object) -> tuple[int, Object]:
+        if (obj["type"], name) == ("team", "users"):
+            return 200, _page(self.holders(obj, "member", "users"))
         if name == "survey_spec":
             obj.setdefault(name, {}).update(body)
             return 200, obj[name]
+        if body.get("disassociate"):
+            obj[name].remove(body["id"])
+            return 204, {}
         if body:
             obj.setdefault(name, []).append(body["id"])
             return 204, {}
-        return 200, _page([self.objects[number] for number in obj.get(name, [])])
+        return 200, _page([self.objects[number] for number in obj.get(name, []) if self.objects[number]])
 
 
 def _page(objects: list[Object]) -> Object:
@@ -83,4 +106,4 @@ class _Handler(BaseHTTPRequestHandler):
         if body:
             self.wfile.write(json.dumps(body).replace("/api/", self.server.prefix).encode())
 
-    do_GET = do_POST = do_PATCH = _respond
+    do_GET = do_POST = do_PATCH = do_DELETE = _respond
