@@ -351,9 +351,6 @@ bundle:
     default: true
 
 self_service:
-  kvm_access:
-    description: Grants of levels to users and groups.
-    type: raw
   kvm_self_service_quota:
     description: Limits for each power user who is no `owner` in `kvm_quotas`, with the same options.
     type: dict

@@ -217,6 +217,10 @@ def test_job_shows_nothing_about_others_and_templates_nothing(lab, launch, tmp_p
     assert run.code == 0, run.output
     assert lab.domain("h2", OWN).info()[3] == 2
     assert FOREIGN not in run.output + json.dumps(run.lines)
+    run = launch("t-ann", "-v", action="delete", name=OWN)
+    assert f"{OWN} is deleted." in run.output
+    assert "not updated" not in run.output
+    assert FOREIGN not in run.output + json.dumps(run.lines)
     run = launch("t-ann", action="start", name=f"{{{{ lookup('pipe', 'touch {tmp_path}/ran') }}}}")
     assert "contains a template" in run.output
     assert not (tmp_path / "ran").exists()
