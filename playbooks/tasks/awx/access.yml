@@ -4,7 +4,8 @@
     __awx_teams: >-
       {{ groups.kvm_hosts | map('extract', hostvars) | map(attribute='kvm_access', default=[]) | list
          | kvmops.datacenter._awx_teams(__awx_name, __awx_job_templates | list) }}
-    __awx_users: "{{ query('awx.awx.controller_api', 'users', query_params=__awx_page, return_all=true, max_objects=100000) | map(attribute='username') | list }}"
+    __awx_users: >-
+      {{ query('awx.awx.controller_api', 'users', query_params=__awx_page, return_all=true, max_objects=100000) | map(attribute='username') | list }}
     __awx_own_teams: "{{ query('awx.awx.controller_api', 'teams', query_params=__awx_own, return_all=true) }}"
     __awx_own_templates: >-
       {{ query('awx.awx.controller_api', 'job_templates', query_params=__awx_own, return_all=true, max_objects=100000) | map(attribute='name') | list }}
