@@ -39,7 +39,7 @@ VARIABLES = {
         {"level": "viewer", "users": ["t-cid"], "vms": [OWN]},
         {"level": "power_user", "groups": ["t-dev"], "templates": [TEMPLATE], "networks": ["default"], "pools": [POOL]},
     ],
-    "kvm_self_service_quota": {"vms": 2, "vcpus": 4, "memory": "512MiB", "storage": "1GiB"},
+    "kvm_self_service_quota": {"vms": 2, "vcpus": 4, "memory": "512MiB", "storage": "400MiB"},
     "kvm_self_service_snapshots": 1,
     "kvm_vms": [{"name": f"{PREFIX}planned"}],
     "kvm_vm_pools": [{"name": DESK, "size": 1, "template": TEMPLATE, "pool": POOL, "nics": [], "memory": "32MiB"}],
@@ -170,7 +170,7 @@ def test_forbidden_requests_are_refused_and_change_nothing(lab, send):
         (new("secret"), "is not available"),
         (new("left"), "is not available"),
         (new("planned"), "is not available"),
-        (["resize", OWN, "disk=2GiB"], "storage: the limit is 1GiB"),
+        (["resize", OWN, "disk=450MiB"], "storage: the limit is 400MiB"),
         (["delete", FOREIGN], "is not among your VMs"),
     ]:
         assert answer in send("t-ann", *words, code=1)
