@@ -4,19 +4,20 @@
 """The states of kvm_backup as resources for `converge`.
 
 A backup can take hours, and one VM must not keep the others from theirs. So each VM is planned when it is its turn, and
-has its own error. Restores are first planned for all VMs.
+has its own error. That also applies to verifications, and to the restore of many VMs after a disaster.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime, timezone
-from typing import Any
+from typing import Any, TypeVar
 
 from ..._core.errors import KvmError, NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
+from ..._core.names import check_unique
 from ..._core.plan import Outcome, Plan, Resource, converge
 from ..._core.progress import Report
 from ..._ha.vms.operation import with_cluster
@@ -31,6 +32,8 @@ from .spec import ABSENT, ALL, LATEST, PRESENT, PRUNED, RESTORED, VERIFIED, Back
 from .store import History, history_of, target_errors
 from .store_changes import partial_backups
 
+Found = TypeVar("Found")
+
 
 def converge_backups(host: Hypervisor, spec: BackupSpec, dry_run: bool, report: Report) -> list[Outcome]:
     """Return an outcome for each VM."""
@@ -40,14 +43,24 @@ def converge_backups(host: Hypervisor, spec: BackupSpec, dry_run: bool, report: 
             remove_abandoned(host)
         return [task.back_up(name) for name in spec.names or ()]
     if spec.state == RESTORED:
-        return task.restore()
+        return task.restore_all()
     run = {VERIFIED: task.verify, PRUNED: task.prune, ABSENT: task.remove}[spec.state]
-    return [run(history) for history in task.histories()]
+    histories = task.histories()
+    return [*task.refused, *map(run, histories)]
 
 
 class _Task:
     def __init__(self, host: Hypervisor, spec: BackupSpec, dry_run: bool, report: Report) -> None:
         self._host, self._spec, self._dry_run, self._report = host, spec, dry_run, report
+        # The names for which no backup was found.
+        self.refused: list[Outcome] = []
+
+    def _for_each_name(self, find: Callable[[str], Found]) -> Iterator[Found]:
+        for name in self._spec.names or ():
+            try:
+                yield find(name)
+            except KvmError as error:
+                self.refused.append(Outcome(name, Plan(name), error=error))
 
     def _converge(self, name: str, plan: Callable[[], Plan], facts: Callable[[], dict[str, Any]]) -> Outcome:
         resource: Resource[str] = Resource(str, lambda _host, _name: plan(), lambda _host, _name: facts())
@@ -70,7 +83,7 @@ class _Task:
     def histories(self) -> list[History]:
         if self._spec.names is None:
             return named_histories(self._spec.target, None)
-        return list({item.directory: item for name in self._spec.names for item in self._named(name)}.values())
+        return list({item.directory: item for found in self._for_each_name(self._named) for item in found}.values())
 
     def back_up(self, name: str) -> Outcome:
         def facts() -> dict[str, Any]:
@@ -167,21 +180,23 @@ class _Task:
         error = booted.error and KvmError(f"VM '{history.vm}' did not pass the boot test: {booted.error}")
         return replace(verified, facts={**verified.facts, "booted": backup}, error=error)
 
-    def restore(self) -> list[Outcome]:
+    def restore_all(self) -> list[Outcome]:
+        chosen = list(self._for_each_name(self._to_restore))
+        check_unique("Name", [name for name, _history, _manifest in chosen])
+        return [*self.refused, *(self._restore(*item) for item in chosen)]
+
+    def _restore(self, name: str, history: History, manifest: Manifest) -> Outcome:
         from .restore import RestorePlanner
 
-        host, spec = self._host, self._spec
-        chosen = [self._to_restore(name) for name in spec.names or ()]
-        planners = {
-            name: RestorePlanner(host, spec, history, found, name, self._report) for name, history, found in chosen
-        }
-        facts = {name: {"name": name, "backup": backup_facts(history, found.id)} for name, history, found in chosen}
-        resource: Resource[str] = Resource(
-            str, lambda _host, name: planners[name].plan(), lambda _host, name: facts[name]
-        )
-        with lock_vms(host, planners, self._dry_run):
-            resource = with_cluster(host, resource, lambda name, _plan: planners[name].operation)
-            return converge(host, resource, [name for name, _history, _manifest in chosen], self._dry_run)
+        host, facts = self._host, {"name": name, "backup": backup_facts(history, manifest.id)}
+        try:
+            with lock_vms(host, [name], self._dry_run):
+                planner = RestorePlanner(host, self._spec, history, manifest, name, self._report)
+                resource: Resource[str] = Resource(str, lambda _host, _name: planner.plan(), lambda _host, _name: facts)
+                resource = with_cluster(host, resource, lambda _name, _plan: planner.operation)
+                return converge(host, resource, [name], self._dry_run)[0]
+        except KvmError as error:
+            return Outcome(name, Plan(name), error=error)
 
     def _to_restore(self, name: str) -> tuple[str, History, Manifest]:
         """Return the name of the restored VM, and its backup."""
