@@ -116,6 +116,9 @@ options:
         to the target.
       - By default, the VM only gets those that the present VM has too, and a warning names the others.
     type: bool
+  usage:
+    description: With O(state=restored), return RV(usage). The playbook C(kvmops.datacenter.restore) checks quotas with it.
+    type: bool
   boot:
     description:
       - With O(state=verified), also restore the newest of the backups to a temporary VM without NICs, start it, and
@@ -211,6 +214,13 @@ vms:
       description: ID of the backup that was booted.
       returned: with O(boot=true)
       type: str
+usage:
+  description:
+    - What the VMs of the host use of quotas, in the format of RV(kvmops.datacenter.kvm_fleet#module:usage). In check
+      mode, C(after) includes the restores.
+  returned: if O(usage=true)
+  type: list
+  elements: dict
 errors:
   description: The error of each VM that has failed, by name.
   returned: failure
@@ -240,6 +250,10 @@ def main() -> None:
             outcomes = converge_backups(host, read_spec(host, module.params), module.check_mode, progress)
         result = bulk_result(outcomes, "vms", module._diff)
         del result["restart_required"]
+        if module.params["usage"]:
+            from ..module_utils._vm.backup.usage import usage_of
+
+            result["usage"] = usage_of(host, outcomes if module.check_mode else ())
         report(result)
 
 

@@ -7,10 +7,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
+from . import quotas
 from .backups import NO_TARGET, age_text, read_targets, target_notes, targets_of
 from .picture import Cluster, Facts, Host, words_of
 from .plan import Plan, Reader, Step, read_state, refuse
@@ -63,9 +64,29 @@ def plan_restore(cluster: Cluster) -> Plan:
         lines.append(
             f"{name}: restore {settings['restore_backup'] or item.vm['ids'][-1]} from {item.targets[host]} on {host}"
         )
-    parts = {name: {"tasks": [_options(settings, *task) for task in tasks[name].items()]} for name in cluster.hosts}
+    has_quotas = any(tasks.values()) and quotas.are_set(cluster)
+    parts = {
+        name: {"tasks": [_options(settings, *task) for task in tasks[name].items()], "quotas": has_quotas}
+        for name in cluster.hosts
+    }
     steps = [Step("restore", (name for name, part in parts.items() if part["tasks"]))]
     return Plan(steps, parts, [*target_notes(cluster), *(lines if is_first else ())])
+
+
+def check_quotas(cluster: Cluster) -> Plan:
+    """Raise Report if the restores exceed a quota. Hosts have the results `present`, and `planned` for each target.
+
+    Hosts that are lost only prevent copies, because they are the reason for other restores.
+    """
+
+    def merged(host: Host) -> Host:
+        results = [host.results["present"], *host.results["planned"].get("results", ())]
+        return replace(host, results={"preview": {"usage": [vm for item in results for vm in item.get("usage", ())]}})
+
+    hosts = {name: merged(host) for name, host in cluster.hosts.items()}
+    others = {name: host and merged(host) for name, host in cluster.others.items()}
+    lost = [] if cluster.settings["restore_name"] else [name for name, host in cluster.play.items() if not host]
+    return quotas.check_plans(replace(cluster, hosts=hosts, others=others, empty={*cluster.empty, *lost}))
 
 
 def _options(settings: Facts, target: str, uuids: Sequence[str]) -> dict[str, Any]:

@@ -87,6 +87,10 @@ class RestoreDisk(Change):
         return f"volume {self.pool}/{self.name}", None, f"disk {self.disk.name} of backup {self.backup}"
 
     @property
+    def capacity(self) -> int:
+        return self.disk.capacity
+
+    @property
     def room(self) -> Room:
         return Room(self.pool, self.need, self.disk.capacity)
 

@@ -28,7 +28,7 @@ LATEST, ALL = "latest", "all"
 # The options that only some states have.
 _STATES = {
     **dict.fromkeys(("mode", "max_increments", "older_than", "exclude_disks", "quiesce", "scratch"), (PRESENT,)),
-    **dict.fromkeys(("new_name", "disks", "overwrite", "start", "host_devices"), (RESTORED,)),
+    **dict.fromkeys(("new_name", "disks", "overwrite", "start", "host_devices", "usage"), (RESTORED,)),
     "keep": (PRESENT, PRUNED),
     "bandwidth": (PRESENT, RESTORED, VERIFIED),
     "backup": (VERIFIED, RESTORED, ABSENT),
@@ -59,6 +59,7 @@ class BackupSpec:
     overwrite: bool = False
     start: bool | None = None
     host_devices: bool = False
+    usage: bool = False
     pool: str = ""
     boot: bool = False
     timeout: int = 300
@@ -76,7 +77,7 @@ def backup_options() -> dict[str, Any]:
         "scratch": {"type": "path"},
         **{name: {"type": "str"} for name in ("older_than", "bandwidth", "backup", "new_name", "pool")},
         **{name: {"type": "list", "elements": "str"} for name in ("exclude_disks", "disks")},
-        **{name: {"type": "bool"} for name in ("quiesce", "overwrite", "start", "host_devices", "boot")},
+        **{name: {"type": "bool"} for name in ("quiesce", "overwrite", "start", "host_devices", "usage", "boot")},
     }
 
 
