@@ -30,8 +30,8 @@ options:
     elements: str
   target:
     description:
-      - Directory with the backups, or the name of a pool of files. It must exist. If C(/etc/fstab) has its file system,
-        that must be mounted.
+      - Directory with the backups, or the name of a pool of files. It must exist. If C(/etc/fstab), a mount unit, or a
+        pool has its file system, that must be mounted.
     type: str
     required: true
   state:

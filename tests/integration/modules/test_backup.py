@@ -390,3 +390,22 @@ def test_one_vm_does_not_stop_the_others(saved):
     assert not saved.lab.exec(saved.host, "grep", "-r", "pass0rd", saved.history(saved.pool)["directory"], check=False)
     assert json.dumps(saved.delete()).count("delete volume") == 2
     saved.do(target=saved.pool, state="absent", backup="all")
+
+
+def test_target_of_a_mount_unit_or_a_pool_is_not_mounted(saved):
+    saved.create(state="stopped")
+    unit, place = "/etc/systemd/system/t-backup.mount", f"{saved.target}/my share"
+    refusal = f"is not mounted; mount {place}"
+    saved.sh("sh", "-c", f"mkdir '{place}'; printf '[Mount]\\nWhere = {place}\\r\\n' > {unit}")
+    try:
+        assert refusal in saved.error(target=place)
+    finally:
+        saved.sh("rm", unit)
+    source = "<source><host name='h1'/><dir path='/none'/></source>"
+    xml = f"<pool type='netfs'><name>{saved.name}-nfs</name>{source}<target><path>{place}</path></target></pool>"
+    pool = saved.lab.libvirt(saved.host).storagePoolDefineXML(xml)
+    try:
+        assert refusal in saved.error(target=place)
+    finally:
+        pool.undefine()
+    saved.back_up(target=place)

@@ -5,14 +5,20 @@
 
 from __future__ import annotations
 
+import glob
 import os
+import re
+from collections.abc import Iterator
 
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
+from ..._core.libs import libvirt
 from ..._core.text import printable
 from ..._storage.usage.image_names import read_mounts
 from ..._storage.usage.trash import directory_of
 from ..._system.files import read_text
+
+_UNITS, _WHERE = "/etc/systemd/system/*.mount", re.compile(r"^\s*Where\s*=\s*(/.*?)\s*$", re.MULTILINE)
 
 
 def target_directory(host: Hypervisor | None, target: str) -> str:
@@ -26,12 +32,22 @@ def target_directory(host: Hypervisor | None, target: str) -> str:
     if not os.path.isabs(directory) or not directory.isprintable():
         raise ValidationError(f"target '{printable(target)}' is invalid; set an absolute path, or a pool of files.")
     directory, mounted = os.path.realpath(directory), {mount.point for mount in read_mounts()}
-    for point in mount_points(read_text("/etc/fstab")):
+    for point in _configured_mounts(host):
         if f"{directory}/".startswith(f"{point}/") and point not in mounted:
             raise ValidationError(f"The target {directory} is not mounted; mount {point}, and run the task again.")
     if not os.path.isdir(directory):
         raise NotFoundError(f"The target {directory} is not a directory on this host; mount or create it.")
     return directory
+
+
+def _configured_mounts(host: Hypervisor | None) -> Iterator[str]:
+    """Yield the mount points in fstab(5), in the mount units of the administrator, and in pools."""
+    yield from mount_points(read_text("/etc/fstab"))
+    points = [point for unit in glob.glob(_UNITS) for point in _WHERE.findall(read_text(unit))]
+    if host is not None:
+        types = libvirt.VIR_CONNECT_LIST_STORAGE_POOLS_FS | libvirt.VIR_CONNECT_LIST_STORAGE_POOLS_NETFS
+        points += [directory_of(host, pool) for pool in host.connection.listAllStoragePools(types)]
+    yield from (point for point in map(os.path.realpath, filter(None, points)) if point != "/")
 
 
 def mount_points(fstab: str) -> list[str]:
