@@ -409,3 +409,17 @@ def test_target_of_a_mount_unit_or_a_pool_is_not_mounted(saved):
     finally:
         pool.undefine()
     saved.back_up(target=place)
+
+
+def test_name_that_only_libvirt_allows(saved):
+    saved.create(state="stopped")
+    saved.write(1)
+    odd, copy = replace(saved, name=f".{saved.name} "), saved.other("-copy")
+    saved.domain.rename(odd.name)
+    try:
+        odd.back_up()
+        assert "as new_name" in odd.error(state="restored", overwrite=True)
+        odd.do(state="restored", new_name=copy.name)
+    finally:
+        odd.domain.rename(saved.name)
+    assert copy.read() == 1

@@ -36,7 +36,7 @@ from ..lifecycle.nic_traffic import plan_traffic
 from ..lifecycle.plan_context import PlanContext
 from ..lifecycle.power import PowerOff, Start, plan_power
 from ..lifecycle.recovery import plan_recovery
-from ..lifecycle.spec import VmSpec
+from ..lifecycle.spec import VmSpec, check_vm_name
 from ..lifecycle.state import VmState, read_domain
 from ..lifecycle.state_files import has_state_files
 from ..lifecycle.volume_names import generated_for
@@ -72,6 +72,10 @@ class RestorePlanner:
 
     def plan(self) -> Plan:
         """Return the plan. Raise ValidationError if the VM is in the way, or if the backup cannot be used."""
+        try:
+            check_vm_name(self._name)
+        except ValidationError as error:
+            raise ValidationError(f"{str(error).rstrip('.')}, as new_name.") from error
         domain = self._host.domain(self._name)
         state = None if domain is None else read_domain(status_of(domain))
         was_running = state is not None and _runs(state)

@@ -99,7 +99,7 @@ def checked_options(params: Mapping[str, Any]) -> dict[str, Any]:
     for name in (name for name, states in _STATES.items() if values.get(name) and state not in states):
         raise ValidationError(f"{name} does not apply to 'state: {state}'; remove it, or correct the state.")
     converters: dict[str, Any] = {
-        "names": lambda names: list(dict.fromkeys(map(check_vm_name, names))),
+        "names": lambda names: list(dict.fromkeys(map(_existing_name, names))),
         "new_name": check_vm_name,
         "older_than": parse_age,
         "bandwidth": lambda size: parse_size(size, "bandwidth"),
@@ -109,6 +109,11 @@ def checked_options(params: Mapping[str, Any]) -> dict[str, Any]:
     values.update({name: convert(values[name]) for name, convert in converters.items() if name in values})
     _check_combination(BackupSpec("", state, **values))
     return {"state": state, **values}
+
+
+def _existing_name(name: str) -> str:
+    """Return the name of a VM. Other tools can give it one that a new VM must not have, such as '.old'."""
+    return name if name and name.isprintable() and "/" not in name else check_vm_name(name)
 
 
 def _rules(keep: Mapping[str, int | None]) -> dict[str, int]:
