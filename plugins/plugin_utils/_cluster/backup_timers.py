@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
-from ...module_utils._vm.backup.policy import default_target, read_policies, selects
+from ...module_utils._vm.backup.policy import inventory_policies, selects
 from .picture import Cluster, Facts
 from .plan import Plan, Reader, Step, changed_hosts, check_previews, read_state
 
@@ -18,7 +18,7 @@ _MODULE = "_backup_timers"
 
 
 def _policies(settings: Facts) -> list[dict[str, Any]]:
-    return read_policies(settings["policies"], default_target(settings["default_target"], settings["storage_pools"]))
+    return inventory_policies(settings["policies"], settings["default_target"], settings["storage_pools"])
 
 
 def check(settings: Facts) -> Iterator[str]:

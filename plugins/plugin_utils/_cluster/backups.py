@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from ...module_utils._vm.backup.policy import OPTIONS, Policy, default_target, policies_of, read_policies
+from ...module_utils._vm.backup.policy import OPTIONS, Policy, default_target, inventory_policies, policies_of
 from .picture import Cluster, Facts, Host
 from .plan import Plan, Reader, Step, by_hosts, read_state, refuse
 from .selection import names_by_host, play_selector, silence_notes
@@ -23,7 +23,7 @@ def _default_target(settings: Facts) -> str:
 
 
 def _policies(settings: Facts) -> list[dict[str, Any]]:
-    return read_policies(settings["backup_policies"] or (), _default_target(settings))
+    return inventory_policies(settings["backup_policies"] or (), settings["backup_target"], settings["pools"] or ())
 
 
 def targets_of(settings: Facts) -> list[str]:

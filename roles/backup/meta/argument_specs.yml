@@ -62,7 +62,7 @@ argument_specs:
         type: str
       backup_storage_pools:
         description:
-          - Storage pools as for the role C(storage). Only their names and roles are used.
+          - Storage pools as for the role C(storage). Only their names, roles, and targets are used.
           - Inventory variable C(kvm_pools).
         type: list
         elements: dict

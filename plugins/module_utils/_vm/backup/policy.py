@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from fnmatch import fnmatchcase
+from posixpath import normpath
 from typing import Any
 
 from ..._core.errors import ValidationError
@@ -46,6 +47,8 @@ def read_policies(entries: Iterable[Policy], target: str) -> list[dict[str, Any]
             **{option: entry[option] for option in OPTIONS if entry.get(option) is not None},
         }
         problems = {
+            "its target is a relative path; set an absolute one, or a pool": policy["target"].find("/") > 0,
+            "scratch is a relative path; set an absolute one": not str(policy.get("scratch") or "/").startswith("/"),
             "its name cannot be used; use up to 40 letters, digits, and hyphens": not re.fullmatch(
                 r"[\w-]{1,40}", name, re.ASCII
             ),
@@ -57,6 +60,26 @@ def read_policies(entries: Iterable[Policy], target: str) -> list[dict[str, Any]
             raise ValidationError(f"{label}: {problem}.")
         policies[name] = policy
     return list(policies.values())
+
+
+def _check_targets(policies: Sequence[Policy], pools: Iterable[Any]) -> None:
+    """Raise ValidationError if policies name a directory in two ways. Each would prune what the other one keeps."""
+    paths = {pool.get("name"): pool.get("target") for pool in pools if isinstance(pool, Mapping)}
+    first: dict[str, Policy] = {}
+    for policy in policies:
+        other = first.setdefault(normpath(str(paths.get(policy["target"]) or policy["target"])), policy)
+        if normpath(other["target"]) != normpath(policy["target"]):
+            raise ValidationError(
+                f"Backup policy '{policy['name']}': its target '{printable(policy['target'])}' is the directory of "
+                f"policy '{other['name']}'; set the target of both to '{printable(other['target'])}'."
+            )
+
+
+def inventory_policies(entries: Iterable[Policy], target: str | None, pools: Sequence[Any]) -> list[dict[str, Any]]:
+    """Return the policies of an inventory with a default target and pools. Raise ValidationError."""
+    policies = read_policies(entries, default_target(target, pools))
+    _check_targets(policies, pools)
+    return policies
 
 
 def task_options(policy: Policy) -> dict[str, Any]:
@@ -80,6 +103,6 @@ def policies_of(policies: Sequence[Policy], host: str, vm: Mapping[str, Any]) ->
     """Yield the first policy for each target that selects a VM. A second one would prune the backups of the first."""
     targets = set()
     for policy in policies:
-        if policy["target"].rstrip("/") not in targets and any(selects(word, host, vm) for word in policy["select"]):
-            targets.add(policy["target"].rstrip("/"))
+        if normpath(policy["target"]) not in targets and any(selects(word, host, vm) for word in policy["select"]):
+            targets.add(normpath(policy["target"]))
             yield policy

@@ -26,9 +26,8 @@ from ..._xml.domain.metadata import read_metadata
 from ..lifecycle import journal
 from .policy import Policy, policies_of, task_options
 from .resource import converge_backups
-from .spec import BackupSpec
+from .spec import spec_on
 from .store import history_of
-from .target import target_directory
 
 SETTINGS, FORMAT = "/etc/kvmops-backup.json", 1
 # Priorities for the journal, see sd-daemon(3).
@@ -68,7 +67,7 @@ def _apply(host: Hypervisor, settings: Any, policy: Policy) -> int:
     vms = [vm for vm in _vms(host) if policy in policies_of(settings["policies"], settings["host"], vm)]
     if not vms:
         return 0
-    spec, failures = BackupSpec(target_directory(host, policy["target"]), **task_options(policy)), 0
+    spec, failures = spec_on(host, policy["target"], task_options(policy)), 0
     for vm in vms:
         # The backups before it may have taken hours.
         if host.domain(vm["name"]) is None or not _is_due(host, policy["schedule"], spec.target, vm):

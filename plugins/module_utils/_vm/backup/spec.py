@@ -86,7 +86,12 @@ def read_spec(host: Hypervisor, params: Mapping[str, Any]) -> BackupSpec:
     options = checked_options(params)
     if not host.is_local:
         raise ValidationError(f"The VMs of {host.uri} are not on this machine; run the module on the hypervisor.")
-    spec = BackupSpec(target_directory(host, params["target"]), **options)
+    return spec_on(host, params["target"], options)
+
+
+def spec_on(host: Hypervisor, target: str, options: Mapping[str, Any]) -> BackupSpec:
+    """Return checked options with their target. Raise ValidationError if the host lacks one of their directories."""
+    spec = BackupSpec(target_directory(host, target), **options)
     if spec.scratch and not (os.path.isabs(spec.scratch) and os.path.isdir(spec.scratch)):
         raise ValidationError(f"scratch '{printable(spec.scratch)}' is not a directory; create it, or correct it.")
     return spec

@@ -165,7 +165,7 @@ def test_first_policy_of_each_target():
     entries = [
         {"name": "db", "select": "tag_my_db, on_h9"},
         {"name": "far", "select": ["fleet_shop"], "target": "/far"},
-        {"name": "web", "select": "web*", "target": "/near/"},
+        {"name": "web", "select": "web*", "target": "/near/./"},
         {"name": "rest"},
     ]
     policies = policy.read_policies(entries, "/near")
@@ -184,11 +184,20 @@ def test_first_policy_of_each_target():
         ([{"name": "a", "target": "/t"}] * 2, "two policies have this name"),
         ([{"name": "a", "target": "/t", "select": " ,"}], "select is empty"),
         ([{"name": "a"}], "it has no target"),
+        ([{"name": "a", "target": "srv/t"}], "its target is a relative path"),
+        ([{"name": "a", "target": "/t", "scratch": "tmp"}], "scratch is a relative path"),
     ],
 )
 def test_invalid_policies(entries, error):
     with pytest.raises(ValidationError, match=error):
         policy.read_policies(entries, policy.default_target(None, [{"name": "p", "role": "backup", "state": "absent"}]))
+
+
+def test_pool_and_its_directory_are_one_target():
+    pools = [{"name": "nas", "role": "backup", "target": "/srv/nas"}]
+    assert len(policy.inventory_policies([{"name": "a", "target": "/srv/nas/a"}, {"name": "b"}], None, pools)) == 2
+    with pytest.raises(ValidationError, match="'b': its target 'nas' is the directory of policy 'a'"):
+        policy.inventory_policies([{"name": "a", "target": "/srv/nas/"}, {"name": "b"}], None, pools)
 
 
 def test_program_of_the_timers_needs_no_ansible(tmp_path):
