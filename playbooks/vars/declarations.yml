@@ -228,8 +228,8 @@ backups:
     description: Restore only these disks.
     type: raw
   kvm_restore_host:
-    description: Host for VMs that do not exist. The default is their former host, or else the one with the fewest VMs.
-    type: str
+    description: Hosts for VMs that do not exist. Each goes to its former host, or else to the one with the fewest VMs. The default is all hosts.
+    type: raw
   kvm_restore_pool:
     description: Pool for the restored disks. The default is their present or former pool.
     type: str

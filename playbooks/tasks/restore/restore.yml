@@ -11,6 +11,7 @@
     overwrite: "{{ item.overwrite | default(omit) }}"
     start: "{{ item.start | default(omit) }}"
     host_devices: "{{ item.host_devices | default(omit) }}"
+    other_hosts: "{{ __kvm_plan.hosts[inventory_hostname].other_hosts or omit }}"
     trash_days: "{{ kvm_trash_days | default(omit) }}"
     uri: "{{ kvm_uri | default(omit) }}"
   loop: "{{ __kvm_plan.hosts[inventory_hostname].tasks }}"

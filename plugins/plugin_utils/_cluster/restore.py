@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -33,7 +34,8 @@ def _targets(settings: Facts) -> list[str]:
 
 def read(host: Reader) -> dict[str, Any]:
     """Read the VMs of a host, and the backups that it sees."""
-    return {**read_state(host), **read_targets(host, _targets(host.settings))}
+    parts = ["images"] if host.settings["restore_overwrite"] else []
+    return {**read_state(host, *parts), **read_targets(host, _targets(host.settings))}
 
 
 def plan_restore(cluster: Cluster) -> Plan:
@@ -44,6 +46,8 @@ def plan_restore(cluster: Cluster) -> Plan:
     words = words_of(settings["select"], [item.vm["name"] for item in saved])
     if not words:
         return Plan(notes=[*(_listed(saved) if is_first else ()), *target_notes(cluster)])
+    if not saved:
+        refuse([*target_notes(cluster), "The targets have no backups; mount them, or set kvm_restore_target."])
     chosen = _chosen(words, saved, settings["restore_backup"], target_notes(cluster))
     if settings["restore_name"] and len(chosen) > 1:
         refuse([f"kvm_restore_name applies to one VM, but kvm_select has {len(chosen)}."])
@@ -64,9 +68,15 @@ def plan_restore(cluster: Cluster) -> Plan:
         lines.append(
             f"{name}: restore {settings['restore_backup'] or item.vm['ids'][-1]} from {item.targets[host]} on {host}"
         )
+    replaces = settings["restore_overwrite"] and len(cluster.members) > 1
     has_quotas = any(tasks.values()) and quotas.are_set(cluster)
     parts = {
-        name: {"tasks": [_options(settings, *task) for task in tasks[name].items()], "quotas": has_quotas}
+        name: {
+            "tasks": [_options(settings, *task) for task in tasks[name].items()],
+            "quotas": has_quotas,
+            # As text, which Ansible does not copy value by value.
+            "other_hosts": json.dumps(cluster.other_images(name)) if tasks[name] and replaces else "",
+        }
         for name in cluster.hosts
     }
     steps = [Step("restore", (name for name, part in parts.items() if part["tasks"]))]
@@ -152,17 +162,21 @@ class _Placer:
 
     def place(self, item: Saved, present: str) -> str:
         """Return the host for a backup. `present` is that of the existing VM, or ""."""
-        name, wanted = item.vm["name"], self._settings["restore_host"]
-        if wanted and present not in ("", wanted):
+        name, wanted = item.vm["name"], words_of(self._settings["restore_host"])
+        if wanted and present not in ("", *wanted):
             refuse([f"{name} exists on {present}; remove kvm_restore_host, or set kvm_restore_name for a copy."])
         if self._silent and not (wanted or present or self._settings["restore_name"]):
             silent = ", ".join(self._silent)
             refuse(
                 [f"{name} may still exist on {silent}; make sure that it cannot run there, and set kvm_restore_host."]
             )
-        host = wanted or present or min(item.targets, key=lambda host: self._rank(item, host))
-        if host not in item.targets:
-            refuse([f"{host} has not read the backups of {name}; mount their target there, or choose another host."])
+        hosts = [present] if present else wanted or list(item.targets)
+        refuse(
+            f"{host} has not read the backups of {name}; mount their target there, or choose another host."
+            for host in hosts
+            if host not in item.targets
+        )
+        host = min(hosts, key=lambda host: self._rank(item, host))
         self._counts[host] += 1
         return str(host)
 

@@ -55,6 +55,10 @@ def restore(backups=SAVED, vms=VMS, **settings):
         ({"select": "db", "restore_name": "copy", "restore_host": "h3"}, [("h3", "/t", "u-db")]),
         ({"select": "u-old", "backups": [*SAVED, saved("old", "h1", "2", uuid="other")]}, [("h3", "/t", "u-old")]),
         ({"select": "lost", "vms": {"h1": []}, "restore_host": "h1"}, [("h1", "/t", "u-lost")]),
+        (
+            {"select": "lost, old", "vms": {"h1": [], "h3": []}, "restore_host": "h1, h3"},
+            [("h1", "/t", "u-lost"), ("h3", "/t", "u-old")],
+        ),
     ],
 )
 def test_restore(settings, tasks):
@@ -64,6 +68,8 @@ def test_restore(settings, tasks):
 @pytest.mark.parametrize(
     ("settings", "error"),
     [
+        ({"select": "all", "backups": []}, "The targets have no backups"),
+        ({"select": "lost", "restore_host": "h1, h9"}, "h9 has not read the backups of lost"),
         ({"select": "new"}, "nothing matches 'new'"),
         ({"select": "db", "restore_backup": "3"}, "have no backup 3; the last are 1, 2"),
         ({"select": "db", "restore_host": "h2", "restore_overwrite": True}, "db exists on h1"),
