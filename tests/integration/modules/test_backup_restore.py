@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 from dataclasses import replace
 
 import pytest
@@ -180,7 +181,15 @@ def test_full_pool(saved):
     saved.back_up()
     files, xml = saved.files(), saved.xml
     saved.sh("mount", "-o", "remount,size=56M", saved.directory)
-    assert "No space left on device" in saved.error(state="restored", overwrite=True)
+    assert re.search("but 3[34] MiB are required", saved.error(state="restored", overwrite=True))
+
+    # Another writer can take the room during the restore.
+    saved.sh("mount", "-o", "remount,size=128M", saved.directory)
+    options = {**saved.options, "state": "restored", "overwrite": True, "bandwidth": "4MiB"}
+    wait = saved.modules.start_async(saved.host, "kvm_backup", **options)
+    shrink = f"until ls {saved.directory}/*-2.qcow2; do sleep 0.1; done; mount -o remount,size=56M {saved.directory}"
+    saved.sh("timeout", "300", "sh", "-c", shrink)
+    assert "No space left on device" in wait()["msg"]
     assert (saved.files(), saved.xml, saved.domain.state()[0]) == (files, xml, 1)
 
 

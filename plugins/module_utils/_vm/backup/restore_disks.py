@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections import Counter
 from collections.abc import Sequence
+from contextlib import ExitStack
 from copy import deepcopy
 from itertools import count
 from typing import Any
@@ -19,7 +21,7 @@ from ..._core.plan import Change
 from ..._core.progress import Report
 from ..._libvirt.secret_reference import secret_key
 from ..._storage.usage.changes import WriteVolume
-from ..._storage.usage.layered_image import passphrase_of
+from ..._storage.usage.layered_image import Layer, image_name, key_arguments, passphrase_of, path_to
 from ..._xml.domain.devices.device import DeviceSpec
 from ..._xml.domain.devices.disk import Disk, free_target, new_seed, provide_controller, source_at, target_of
 from ..._xml.domain.ignition import edit_ignition
@@ -107,14 +109,30 @@ class NewVolumes:
         name = self.free_name(
             pool, disk.name if re.fullmatch(r"[\w.-]{1,40}", disk.name) else disk.target, image_format
         )
-        chain = self._history.chain(manifest.id, disk.target)
-        largest = max(self._history.manifests[backup].files[disk.file].size for backup in chain)
-        need = MIN_FREE_BYTES + (disk.capacity if is_block else min(largest, disk.capacity))
+        need = MIN_FREE_BYTES + (disk.capacity if is_block else min(self._data_size(manifest, disk), disk.capacity))
         origin = (self._vm, self._history, manifest.id, disk)
         change = RestoreDisk(*origin, pool, name, image_format, need, self._spec.bandwidth, self._report)
         new = self._add(f"disk {disk.name}", pool, name, image_format, change, need)
         _set_image(node, new, disk.secret)
         Disk.edit(node, disk_settings(Disk.read(node), is_block, context.is_shared(new.path), False))
+
+    def _data_size(self, manifest: Manifest, disk: SavedDisk) -> int:
+        """Return the bytes of a restored disk. If it filled its pool, QEMU would pause the other VMs there."""
+        history, chain = self._history, self._history.chain(manifest.id, disk.target)
+        sizes = [history.manifests[backup].files[disk.file].size for backup in chain]
+        if len(chain) == 1:
+            return sizes[0]
+        with ExitStack() as files:
+            layers = []
+            for backup in chain:
+                file = files.enter_context(history.open(backup, disk.file))
+                history.check_file(backup, disk.file, file)
+                layers.append(Layer(path_to(file.fileno()), "qcow2", disk.secret))
+            keys = files.enter_context(key_arguments(self._host, layers))
+            command = ["qemu-img", "measure", *keys, "--output=json", "-O", "qcow2", image_name(layers, False)]
+            code, output, _error = self._host.run_unchecked(command)
+        # The restore itself tells what is wrong with the images.
+        return max(sizes) if code else int(json.loads(output)["required"])
 
     def restore_payloads(self, manifest: Manifest, domain: Any, seeds: Sequence[Any]) -> None:
         """Plan the cloud-init seed and the Ignition configuration of a backup. `seeds` are its former seed disks."""
