@@ -263,3 +263,12 @@ def test_later_format(saved):
     assert "it has format 2, which needs a later version" in saved.error(state="restored", overwrite=True)
     assert "is kept until you remove it" in saved.do(keep={"last": 1})["warnings"][0]
     assert len(saved.ids()) == 2
+
+
+def test_checkpoint_of_another_tool(saved):
+    saved.create()
+    saved.virsh("checkpoint-create-as", "theirs")
+    saved.back_up()
+    (warning,) = saved.do(state="restored", overwrite=True)["warnings"]
+    assert "lack the bitmaps of its checkpoints (theirs); remove these with 'virsh checkpoint-delete" in warning
+    saved.virsh("checkpoint-delete", "--metadata", "theirs")

@@ -14,7 +14,9 @@ from ..._core.errors import DamagedError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
 from ..._core.progress import Report
+from ..._core.text import printable
 from ..._ha.vms.operation import Operation
+from ..._libvirt.backup_runs import foreign_checkpoints
 from ..._libvirt.domain_status import status_of
 from ..._libvirt.record_store import domain_with
 from ..._storage.usage.changes import AT_ONCE, DeleteVolume
@@ -37,7 +39,7 @@ from ..lifecycle.plan_context import PlanContext
 from ..lifecycle.power import PowerOff, Start, plan_power
 from ..lifecycle.recovery import plan_recovery
 from ..lifecycle.spec import VmSpec, check_vm_name
-from ..lifecycle.state import VmState, read_domain
+from ..lifecycle.state import VmState, read_domain, require_domain
 from ..lifecycle.state_files import has_state_files
 from ..lifecycle.volume_names import generated_for
 from .definition import (
@@ -55,7 +57,7 @@ from .sources import data_disks
 from .spec import BackupSpec
 from .store import History
 
-_NOTE = "record the volumes of the restore"
+_NOTE = "record new volumes of the restore"
 
 
 class RestorePlanner:
@@ -229,6 +231,11 @@ class RestorePlanner:
         domain = self._definition(present) if is_whole else self._with_disks(present)
         self._check(domain, present)
         old = list(self._replaced(state, domain))
+        if checkpoints := [item.getName() for item in foreign_checkpoints(require_domain(self._host, name))]:
+            self._plan.warnings.append(
+                f"the restored disks lack the bitmaps of its checkpoints ({printable(', '.join(checkpoints))}); remove "
+                "these with 'virsh checkpoint-delete --metadata', and begin a new chain in the tool that made them."
+            )
         old_state = ""
         if is_whole and has_state_files(present):
             old_state = f"{self._new.pool}/{self._new.free_name(self._new.pool, 'before-restore', 'tar')}"
@@ -250,7 +257,7 @@ class RestorePlanner:
                 for ref in old
             ),
             *self._start(starts),
-            SetMetadata(name, "journal", None, listing(()), "clear the list of these volumes"),
+            SetMetadata(name, "journal", None, listing(()), "record volumes of the restore as complete"),
         ]
         pools = {volume_ref.partition("/")[0] for volume_ref in new}
         self.operation = Operation(state="running" if starts else "stopped", may_stop=True, xml=domain, pools=pools)
