@@ -272,3 +272,21 @@ def test_checkpoint_of_another_tool(saved):
     (warning,) = saved.do(state="restored", overwrite=True)["warnings"]
     assert "lack the bitmaps of its checkpoints (theirs); remove these with 'virsh checkpoint-delete" in warning
     saved.virsh("checkpoint-delete", "--metadata", "theirs")
+
+
+def test_one_vm_does_not_stop_the_others(saved):
+    vms = damaged, present, good = [saved.other(suffix) for suffix in ("-a", "-b", "-c")]
+    for vm in vms:
+        vm.create(state="stopped")
+        vm.write(1)
+        vm.back_up()
+    damaged.sh("rm", damaged.image_in(damaged.ids()[0]))
+    damaged.delete()
+    good.delete()
+    names = ["missing", *(vm.name for vm in vms)]
+
+    assert list(saved.task(names=names, state="verified")["errors"]) == ["missing", damaged.name]
+    result = saved.task(names=names, state="restored")
+
+    assert list(result["errors"]) == ["missing", damaged.name, present.name]
+    assert ([vm["name"] for vm in result["vms"]], good.read()) == ([good.name], 1)
