@@ -14,7 +14,7 @@ import pytest
 
 from tests.integration.support.backups import saved
 from tests.integration.support.fixtures import TEMPLATE, assert_success
-from tests.integration.support.marks import marked
+from tests.integration.support.marks import disk, marked
 from tests.integration.support.vms import plan
 
 __all__ = ["marked", "saved"]
@@ -290,3 +290,23 @@ def test_one_vm_does_not_stop_the_others(saved):
 
     assert list(result["errors"]) == ["missing", damaged.name, present.name]
     assert ([vm["name"] for vm in result["vms"]], good.read()) == ([good.name], 1)
+
+
+def test_ignition_and_devices_of_the_host(saved):
+    serial = f"<serial type='file'><source path='{saved.directory}/log'/></serial>"
+    usb = "<source startupPolicy='optional'><vendor id='0x1234'/><product id='0xbeef'/></source>"
+    saved.define(disk(saved.image("root.qcow2")), serial, f"<hostdev type='usb'>{usb}</hostdev>")
+    ignition = {"ignition": {"version": "3.3.0"}}
+    saved.ensure(ignition=ignition, pool=saved.pool)
+    saved.back_up()
+
+    def restored(**options):
+        warnings = " ".join(saved.do(state="restored", **options).get("warnings", ()))
+        assert json.loads(saved.sh("cat", saved.config.find("sysinfo/entry").get("file"))) == ignition
+        assert not saved.ensure(ignition=ignition)["changed"]
+        return len(saved.config.xpath("devices/hostdev | devices/serial[@type='file']")), "of its host" in warnings
+
+    assert restored(overwrite=True) == (2, False)
+    saved.delete()
+    assert restored() == (0, True)
+    assert restored(overwrite=True, host_devices=True) == (2, False)
