@@ -310,3 +310,19 @@ def test_ignition_and_devices_of_the_host(saved):
     saved.delete()
     assert restored() == (0, True)
     assert restored(overwrite=True, host_devices=True) == (2, False)
+
+
+def test_trash_does_not_complete_a_vm_from_a_backup(saved):
+    saved.define(disk(saved.image("other-name.qcow2")))
+    saved.write(1)
+    saved.back_up()
+    saved.write(2)
+    saved.delete()
+    (entry,) = saved.trash()
+    saved.do(state="restored")
+
+    assert "a VM with this name exists; delete it with its disks" in saved.restore(entry["id"])["msg"]
+
+    saved.delete()
+    assert_success(saved.restore(entry["id"]))
+    assert saved.read() == 2

@@ -17,7 +17,7 @@ from ..._core.plan import Change, Plan
 from ..._storage.usage.identity import path_of
 from ..._storage.usage.named_images import named_images
 from ..._storage.usage.trash import VM, is_writable
-from ..._xml.domain.devices.disk import written_disks
+from ..._xml.domain.devices.disk import source_of, written_disks
 from ..._xml.domain.devices.interface import mac_of
 from ..._xml.domain.metadata import edit_metadata, read_metadata
 from ..lifecycle import journal
@@ -83,7 +83,14 @@ def is_name_taken(host: Hypervisor, entry: Entry) -> bool:
     domain = host.domain(entry.name)
     if domain is None or _is_being_deleted(domain, entry):
         return False
-    return bool(any(taken) or domain.UUIDString() != entry.record["labels"].get("uuid"))
+    return any(taken) or domain.UUIDString() != entry.record["labels"].get("uuid") or _is_from_backup(domain, entry)
+
+
+def _is_from_backup(domain: Any, entry: Entry) -> bool:
+    """Return whether a deleted VM has since been restored from a backup, with other volumes than those of its entry."""
+    config, names = config_of(domain), {name for _part, name, _size in entry.volumes}
+    own = {os.path.basename(source_of(disk)) for disk in config.iterfind("devices/disk")}
+    return bool(read_metadata(config).get("restored_from") and names and names.isdisjoint(own))
 
 
 def _is_being_deleted(domain: Any, entry: Entry) -> bool:
