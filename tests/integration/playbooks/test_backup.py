@@ -16,7 +16,7 @@ from tests.integration.playbooks.running import ROOT, play
 from tests.integration.support.backups import SavedVm
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
-from tests.integration.support.marks import memory_pool
+from tests.integration.support.marks import disk, memory_pool
 from tools.pages import commands
 
 TIMERS, START, LOG, BACK_UP, AGES, VERIFY, INIT, SEND = commands("backup.md")
@@ -156,3 +156,38 @@ def test_copy_off_site_and_restore_with_qemu_img(vms):
     convert = localized(CONVERT).replace("/var/lib/libvirt/images/", f"{db.directory}/manual-")
     db.sh("sh", "-ec", f"cd {copy.history()['directory']}/{backup}; {SUMS}; {convert}")
     db.compare(convert.split()[-1], db.path())
+
+
+def test_restore_keeps_the_quotas(vms):
+    db, web = vms
+    for vm in vms:
+        vm.ensure(project="backups")
+        vm.back_up()
+    web.delete()
+
+    def restore(limits, **variables):
+        variables.update(kvm_quotas=[{"project": "backups", **limits}], kvm_restore_target=TARGET)
+        result = play("restore", variables)
+        return result.code, " ".join(result.output.split())
+
+    code, output = restore({"storage": "12MiB"}, kvm_select=f"{NAME}-*")
+    assert (code, "8MiB is in use, and 8MiB is requested" in output) == (2, True), output
+    assert web.name not in str(web.lab.names("h3"))
+    code, output = restore({"storage": "16MiB"}, kvm_select=f"{NAME}-*", kvm_restore_overwrite=True)
+    assert (code, "storage 16MiB 8MiB 16MiB" in output, db.read(), web.read()) == (0, True, 1, 2), output
+
+
+def test_restore_keeps_an_image_that_another_host_uses(vms):
+    db, web = vms
+    path, old = f"{TARGET}-pool/root.qcow2", db.other("-old")
+    db.sh("sh", "-c", f"mkdir {TARGET}-pool; qemu-img create -f qcow2 {path} 4M")
+    assert_success(db.modules("h2", "kvm_pool", name=f"{NAME}-shared", target=f"{TARGET}-pool"))
+    old.define(disk(path))
+    web.other("-reader").define(disk(path, more="<readonly/>"))
+    old.back_up()
+
+    result = play("restore", {**INVENTORY, "kvm_select": old.name, "kvm_restore_overwrite": True})
+
+    assert (result.code, f"kept {path}" in " ".join(result.output.split())) == (0, True), result.output
+    assert old.path() != path
+    db.sh("test", "-e", path)
