@@ -5,10 +5,12 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.backups import plan_backups
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.restore import plan_restore
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.restore import check_quotas, plan_restore
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, vm
 
@@ -81,3 +83,18 @@ def test_restore(settings, tasks):
 def test_refused_restore(settings, error):
     with pytest.raises(ValidationError, match=error):
         restore(**settings)
+
+
+def test_lost_host_only_prevents_copies_within_a_quota():
+    new = {"name": "lost", "uuid": "u", "before": None, "after": {"project": "shop", "owner": None, "vms": 1}}
+    results = {"h1": {"present": {"usage": []}, "planned": {"results": [{"usage": [new]}]}}}
+
+    def check(limit, **settings):
+        found = cluster("kvm", {"h1": []}, results=results, quotas=[{"project": "shop", "vms": limit}], **settings)
+        return check_quotas(replace(found, groups={"kvm_hosts": found.members}, settings_of=lambda _: found.settings))
+
+    assert check(1).parts["h1"]["grown"]
+    with pytest.raises(ValidationError, match="the limit is 0"):
+        check(0)
+    with pytest.raises(ValidationError, match="h2, h3 did not answer"):
+        check(1, restore_name="copy")
