@@ -108,6 +108,21 @@ def test_stopped_vm_starts_during_its_backup(saved):
     assert (saved.reasons(), len(saved.bitmaps())) == ([None, None], 2)
 
 
+def test_device_of_a_stopped_vm_changes_during_its_backup(saved):
+    """The VM can start and stop between two looks at it, and a device has no time of its last change."""
+    device = saved.sh("losetup", "--find", "--show", saved.image("device", "raw")).strip()
+    write = ("qemu-io", "-f", "raw", "-c", "write -P 1 0 2M", device)
+    try:
+        saved.define(f"<disk type='block'><source dev='{device}'/><target dev='vda'/></disk>")
+        saved.sh(*write)
+        saved.back_up()
+        wait = saved.start_slow_backup()
+        saved.sh(*write)
+        assert "it was started, moved, or changed during its backup" in wait()["msg"]
+    finally:
+        saved.sh("losetup", "--detach", device)
+
+
 def test_operations_after_a_crash(saved):
     """QEMU does not resize an image with an inconsistent bitmap."""
     saved.create(state="stopped")
