@@ -281,9 +281,9 @@ def test_one_vm_does_not_stop_the_others(saved):
         vm.write(1)
         vm.back_up()
     damaged.sh("rm", damaged.image_in(damaged.ids()[0]))
+    names = ["missing", damaged.domain.UUIDString(), present.name, good.name]
     damaged.delete()
     good.delete()
-    names = ["missing", *(vm.name for vm in vms)]
 
     assert list(saved.task(names=names, state="verified")["errors"]) == ["missing", damaged.name]
     result = saved.task(names=names, state="restored")

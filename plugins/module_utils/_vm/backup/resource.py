@@ -182,14 +182,15 @@ class _Task:
 
     def restore_all(self) -> list[Outcome]:
         chosen = list(self._for_each_name(self._to_restore))
-        check_unique("Name", [name for name, _history, _manifest in chosen])
+        check_unique("Name", [name for name, _history, _backup in chosen])
         return [*self.refused, *(self._restore(*item) for item in chosen)]
 
-    def _restore(self, name: str, history: History, manifest: Manifest) -> Outcome:
+    def _restore(self, name: str, history: History, backup: str) -> Outcome:
         from .restore import RestorePlanner
 
-        host, facts = self._host, {"name": name, "backup": backup_facts(history, manifest.id)}
+        host, facts = self._host, {"name": name, "backup": backup_facts(history, backup)}
         try:
+            manifest = _good_manifest(history, backup)
             with lock_vms(host, [name], self._dry_run):
                 planner = RestorePlanner(host, self._spec, history, manifest, name, self._report)
                 resource: Resource[str] = Resource(str, lambda _host, _name: planner.plan(), lambda _host, _name: facts)
@@ -198,20 +199,16 @@ class _Task:
         except KvmError as error:
             return Outcome(name, Plan(name), error=error)
 
-    def _to_restore(self, name: str) -> tuple[str, History, Manifest]:
+    def _to_restore(self, name: str) -> tuple[str, History, str]:
         """Return the name of the restored VM, and its backup."""
         spec, found = self._spec, self._named(name)
         history = self._one_of(name, [item for item in found if spec.backup in ("", LATEST, *item.ids)] or found)
         backup = history.ids[-1] if spec.backup in ("", LATEST) else spec.backup
         if backup not in history.ids:
             raise _no_such_backup(history, backup)
-        if problem := history.problem(backup):
-            good = history.last_good()
-            cure = f"the last good one is {good.id}" if good else "no good one is left"
-            raise ValidationError(f"VM '{name}': backup {backup} cannot be restored: {problem}; {cure}.")
         domain = domain_with(self._host, history.uuid)
         own = name if name != history.uuid else history.vm if domain is None else domain.name()
-        return spec.new_name or own, history, history.manifests[backup]
+        return spec.new_name or own, history, backup
 
     def _one_of(self, name: str, found: Sequence[History]) -> History:
         """Return the only VM with a name. One that was created again has another UUID, and may be empty."""
@@ -221,6 +218,14 @@ class _Task:
                 f"The target has backups of several VMs '{name}': {listed}; set backup to an ID, or names to a UUID."
             )
         return found[0]
+
+
+def _good_manifest(history: History, backup: str) -> Manifest:
+    if problem := history.problem(backup):
+        good = history.last_good()
+        cure = f"the last good one is {good.id}" if good else "no good one is left"
+        raise ValidationError(f"VM '{history.vm}': backup {backup} cannot be restored: {problem}; {cure}.")
+    return history.manifests[backup]
 
 
 def _no_such_backup(history: History, backup: str) -> KvmError:
