@@ -308,7 +308,7 @@ def test_ignition_and_devices_of_the_host(saved):
 
     assert restored(overwrite=True) == (2, False)
     saved.delete()
-    assert restored() == (0, True)
+    assert (restored(), saved.config.xpath("devices/serial/@type")) == ((0, True), ["pty"])
     assert restored(overwrite=True, host_devices=True) == (2, False)
 
 

@@ -117,12 +117,16 @@ def _canonical(node: Any) -> str:
 def remove_host_devices(domain: Any, present: Any | None) -> Iterator[str]:
     """Remove the parts of a definition that use files or devices of the host, unless `present` has them. Yield them."""
     known = set() if present is None else set(map(_canonical, present.xpath(_PARTS)))
+    has_serial = domain.find("devices/serial") is not None
     for node in domain.xpath(_PARTS):
         values = node.xpath(f"{_VALUES}/@* | {_VALUES}/text()")
         is_on_host = node.xpath(f"boolean({_ON_HOST})") or not all(_HARMLESS.fullmatch(text.strip()) for text in values)
         if is_on_host and _canonical(node) not in known:
             yield etree.QName(node).localname
             remove_element(node)
+    if has_serial and domain.find("devices/serial") is None:
+        # Some cloud images do not boot without the port of their console.
+        etree.SubElement(domain.find("devices"), "serial", type="pty")
 
 
 def eject_media(host: Hypervisor, domain: Any, present: Any | None) -> Iterator[str]:
