@@ -11,10 +11,13 @@ from __future__ import annotations
 
 import json
 import os
+import stat
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from copy import deepcopy
 from dataclasses import field
 from hashlib import sha256
+from pathlib import Path
 from typing import Any
 
 from ..._core.dataclass import dataclass
@@ -37,7 +40,7 @@ from .manifest import Manifest, Parent, SavedDisk, Tracking
 from .spec import BackupSpec
 from .store import History
 
-_MAX_LAYERS = 200
+_MAX_LAYERS, _DEVICES = 200, "/sys/dev/block"
 
 
 @dataclass(frozen=True)
@@ -67,8 +70,21 @@ class Source:
         return Tracking(bitmap, _identity(self.layers[0].path), backing and sha256(backing.encode()).hexdigest())
 
     def stamp(self) -> list[str]:
-        """Return values that change when a program writes to one of its files."""
-        return [_identity(layer.path, with_content=True) for layer in self.layers]
+        """Return values that change when a program writes to one of its files or devices."""
+        return [_identity(layer.path, with_content=True) + _written_sectors(layer.path) for layer in self.layers]
+
+
+def _written_sectors(path: str) -> str:
+    """Return how much this host has written to a block device and discarded there, or "". It has no time stamp.
+
+    Source: https://docs.kernel.org/block/stat.html.
+    """
+    with suppress(OSError):
+        status = os.stat(path)
+        if stat.S_ISBLK(status.st_mode):
+            counters = Path(_DEVICES, f"{os.major(status.st_rdev)}:{os.minor(status.st_rdev)}", "stat").read_bytes()
+            return str(counters.split()[6:14:7])
+    return ""
 
 
 def _identity(path: str, with_content: bool = False) -> str:
