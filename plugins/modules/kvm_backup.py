@@ -117,7 +117,7 @@ options:
       - By default, the VM only gets those that the present VM has too, and a warning names the others.
     type: bool
   usage:
-    description: With O(state=restored), return RV(usage). The playbook C(kvmops.datacenter.restore) checks quotas with it.
+    description: With O(state=restored), return RV(usage). The playbook C(restore) checks quotas with it.
     type: bool
   boot:
     description:

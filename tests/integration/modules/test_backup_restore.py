@@ -190,7 +190,8 @@ def test_full_pool(saved):
     shrink = f"until ls {saved.directory}/*-2.qcow2; do sleep 0.1; done; mount -o remount,size=56M {saved.directory}"
     saved.sh("timeout", "300", "sh", "-c", shrink)
     assert "No space left on device" in wait()["msg"]
-    assert (saved.files(), saved.xml, saved.domain.state()[0]) == (files, xml, 1)
+    # libvirt 9.0 keeps the empty element after the journal is removed.
+    assert (saved.files(), saved.xml.replace("  <metadata/>\n", ""), saved.domain.state()[0]) == (files, xml, 1)
 
 
 def forge(vm, edit=lambda _manifest: None):

@@ -56,11 +56,14 @@ class _Task:
         self.refused: list[Outcome] = []
 
     def _for_each_name(self, find: Callable[[str], Found]) -> Iterator[Found]:
-        for name in self._spec.names or ():
+        def found(name: str) -> list[Found]:
             try:
-                yield find(name)
+                return [find(name)]
             except KvmError as error:
                 self.refused.append(Outcome(name, Plan(name), error=error))
+                return []
+
+        return (item for name in self._spec.names or () for item in found(name))
 
     def _converge(self, name: str, plan: Callable[[], Plan], facts: Callable[[], dict[str, Any]]) -> Outcome:
         resource: Resource[str] = Resource(str, lambda _host, _name: plan(), lambda _host, _name: facts())
