@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 from collections.abc import Iterator, Mapping
@@ -12,7 +13,7 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Outcome, Plan
-from ..._libvirt.cluster_records import read_membership
+from ..._libvirt.cluster_records import MEMBER_FILE
 from ..._system.commands import JOURNAL
 from ..._system.distributions import host_family
 from ..._system.files import deleted_files, read_text
@@ -73,7 +74,7 @@ def _rights(host: Hypervisor, params: Params) -> Iterator[Change]:
 def _installation(host: Hypervisor, params: Params, warnings: list[str]) -> Iterator[Change]:
     from .driver import plan_driver
 
-    check_peer_uris(peer["uri"] for peer in (read_membership(host) or {}).get("peers", {}).values())
+    check_peer_uris(peer["uri"] for peer in json.loads(read_text(MEMBER_FILE) or "{}").get("peers", {}).values())
     yield from _rights(host, params)
     yield from plan_driver(host, _JOB_SECONDS, warnings)
 
