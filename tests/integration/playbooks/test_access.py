@@ -155,7 +155,7 @@ def test_revocation_reaches_open_connections(lab, run_module, run):
         assert client.stdout.readline() == "0\n"
         done = run_command(f"{APPLY} --limit=h1", {"kvm_access": [GRANTS[0], *GRANTS[2:]]})
         assert "access denied" in client.communicate("\n")[1]
-    assert re.search(r"not updated on h2, h3: the rights that .*alice.*t-staff lost are NOT REVOKED", done.output)
+    assert re.search(r"not updated on h2, h3: the rights that .*group t-staff lost are NOT REVOKED", done.output)
 
 
 def test_returned_desktop(lab, run):
@@ -188,7 +188,7 @@ def test_vm_with_a_filter(lab, run_module, run):
 @pytest.fixture
 def watched(lab):
     """Around each call of systemctl, alice tries to define a network. The verb in /run/t-access-kill is fatal."""
-    attempt = f"runuser -u alice -- virsh -q -c qemu:///system '{NEW_NETWORK}' </dev/null >>/run/t-access-log 2>&1"
+    attempt = f"runuser -u alice -- virsh -c qemu:///system '{NEW_NETWORK}' </dev/null >>/run/t-access-log 2>&1"
     script = f"""#!/bin/sh
 [ "$1" = show ] && exec /usr/bin/systemctl "$@"
 {attempt}
@@ -218,8 +218,8 @@ def test_no_step_gives_more_rights(lab, run):
         assert lab.exec("h1", "ls", ENFORCED, check=False).strip() == after
     log = lab.exec("h1", "cat", "/run/t-access-log")
     assert log.count("failed to connect") > 10
-    assert "defined" not in log
-    assert "defined" in virsh(lab, "h1", "root", NEW_NETWORK)
+    assert "defined from" not in log
+    assert "defined from" in lab.exec("h1", "virsh", NEW_NETWORK)
 
 
 def test_users_are_shut_out_if_the_driver_is_lost(lab, run):
