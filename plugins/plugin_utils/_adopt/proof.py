@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Callable
 
-from .entries import Entry, Facts
+from ...module_utils._core.entries import Entry, Facts
 
 Preview = Callable[[Sequence[Entry]], Facts]
 

@@ -11,9 +11,9 @@ from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
 
+from ...module_utils._core import entries
+from ...module_utils._core.entries import Entry
 from ...module_utils._core.errors import ValidationError
-from .._adopt import entries
-from .._adopt.entries import Entry
 from .._adopt.files import VMS, File, group_text, host_text, vms_variable
 from .._adopt.proof import proven
 from .._vm_pools import POOL
