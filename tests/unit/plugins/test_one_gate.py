@@ -99,7 +99,7 @@ ALLOWED: dict[str, set[str]] = {
     },
     "volumes that this run has created, uploads that the gate has checked, and growth": {
         "module_utils/_storage/usage/new_volumes.py:back_up_into backupBegin",
-        "module_utils/_storage/usage/new_volumes.py:convert_into qemu-img convert",
+        "module_utils/_storage/usage/new_volumes.py:conversion_into qemu-img convert",
         "module_utils/_storage/usage/new_volumes.py:copy_to_host upload",
         "module_utils/_storage/usage/new_volumes.py:create_volume createXMLFrom",
         "module_utils/_storage/usage/new_volumes.py:grow_volume blockResize",

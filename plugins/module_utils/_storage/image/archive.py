@@ -19,7 +19,7 @@ from .digest_lines import decode_text
 _CHUNK = MIB
 _MAX_MEMBERS = 1000
 # Limit for each text file, and for the metadata of all members.
-_MAX_TEXT_SIZE = 8 * MIB
+MAX_TEXT_SIZE = 8 * MIB
 
 
 class _LimitedReader:
@@ -27,7 +27,7 @@ class _LimitedReader:
 
     def __init__(self, file: BinaryIO) -> None:
         self._file = file
-        self._remaining = _MAX_TEXT_SIZE
+        self._remaining = MAX_TEXT_SIZE
         self.seek, self.tell = file.seek, file.tell
 
     def read(self, size: int) -> bytes:
@@ -47,6 +47,9 @@ class Archive:
 
     Raise ValidationError if it is damaged, or has links, devices, or paths that lead out of it.
     """
+
+    # What to do with an archive that cannot be used.
+    cure = "extract the disk, and set path to it"
 
     def __init__(self, label: str, file: BinaryIO) -> None:
         self.label = label
@@ -85,8 +88,7 @@ class Archive:
             )
         if name.partition("/")[0] in ("", ".."):
             raise ValidationError(
-                f"{self.label} contains {name[:80]!a}, which is in another directory than the archive; extract the "
-                "disk, and set path to it."
+                f"{self.label} contains {name[:80]!a}, which is in another directory than the archive; {self.cure}."
             )
         if member.size < 0 or not member.offset_data <= self._tar.offset <= self._size:
             raise ValidationError(f"{self.label} is truncated within {name[:80]!a}; download it again.")
@@ -106,9 +108,9 @@ class Archive:
     def read(self, name: str) -> bytes:
         """Return the content of a small file."""
         size = self.files[name].size
-        if size > _MAX_TEXT_SIZE:
+        if size > MAX_TEXT_SIZE:
             raise ValidationError(
                 f"{self.label} contains {name[:80]!a} with {size // MIB} MiB, but a descriptor or manifest can have "
-                f"{_MAX_TEXT_SIZE // MIB} MiB; extract the disk, and set path to it."
+                f"{MAX_TEXT_SIZE // MIB} MiB; {self.cure}."
             )
         return b"".join(self.blocks(name))

@@ -8,6 +8,7 @@ Source: https://gitlab.com/qemu-project/qemu/-/blob/master/docs/interop/qcow2.rs
 
 from __future__ import annotations
 
+import os
 import struct
 import sys
 from array import array
@@ -25,25 +26,25 @@ _OFFSET, _COMPRESSED = 0x00FFFFFFFFFFFE00, 1 << 62
 _CLUSTER_BITS, _MAX_L1_SIZE, _MAX_REFCOUNT_SIZE = range(9, 22), 32 * 1024 * 1024, 8 * 1024 * 1024
 
 
-def check_length(label: str, path: str, header: bytes, size: int) -> None:
+def check_length(label: str, path: str, header: bytes, size: int, start: int = 0) -> None:
     """Raise ValidationError if a qcow2 image is truncated: its tables refer to data after its end.
 
     `header` is the beginning of the file and `size` its length in bytes. The last cluster may be incomplete because
     some programs do not pad it. An image that ends within a sector is truncated, unless its last cluster is compressed.
-    An empty image ends with its L1 table.
+    An empty image ends with its L1 table. In an archive, the image begins at the offset `start`.
     """
     version, bits, l1_entries, l1_offset, refcount_offset, refcount_clusters, features = _HEADER.unpack_from(header)
     if bits not in _CLUSTER_BITS or l1_entries * 8 > _MAX_L1_SIZE:
         raise ValidationError(f"{label} has a damaged header; download it again.")
     cluster_size, step = 1 << bits, 2 if version > 2 and features & _EXTENDED_L2 else 1
     with open(path, "rb") as file:
-        tables = {entry & _OFFSET for entry in _read_entries(file, l1_offset, l1_entries * 8)}
+        tables = {entry & _OFFSET for entry in _read_entries(file, start + l1_offset, l1_entries * 8)}
         refcount_size = min(refcount_clusters * cluster_size, _MAX_REFCOUNT_SIZE)
-        last_offset = max({*tables, *_read_entries(file, refcount_offset, refcount_size)}, default=0)
+        last_offset = max({*tables, *_read_entries(file, start + refcount_offset, refcount_size)}, default=0)
         last_compressed = 0
         # Tables are aligned to clusters, so no part of the file is read twice.
         for table in (offset for offset in tables if offset and not offset % cluster_size):
-            entries = _read_entries(file, table, cluster_size)[::step]
+            entries = _read_entries(file, start + table, cluster_size)[::step]
             sectors = (_last_sector(entry, bits) for entry in entries if entry & _COMPRESSED)
             last_offset = max([last_offset, *(entry & _OFFSET for entry in entries if not entry & _COMPRESSED)])
             last_compressed = max([last_compressed, *sectors])
@@ -56,7 +57,7 @@ def check_length(label: str, path: str, header: bytes, size: int) -> None:
 
 def _read_entries(file: BinaryIO, offset: int, size: int) -> array[int]:
     """Return the 64-bit big-endian integers in a part of a file, fewer if the file ends there."""
-    file.seek(offset)
+    file.seek(min(offset, os.fstat(file.fileno()).st_size))
     content = file.read(size)
     numbers = array("Q", content[: len(content) // 8 * 8])
     if sys.byteorder == "little":

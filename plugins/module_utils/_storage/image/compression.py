@@ -16,7 +16,8 @@ import time
 import zlib
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
-from typing import BinaryIO, Union
+from types import SimpleNamespace
+from typing import BinaryIO, Union, cast
 
 from ..._core.errors import KvmError, ValidationError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor
@@ -118,6 +119,11 @@ def unpack(
     warn = host.warnings.append
     with open(source, "rb") as file:
         scratch.write(label, target, _check_blocks(label, _decompress(label, compression, file, warn), deadline))
+
+
+def gunzipped(label: str, blocks: Iterator[bytes], warn: Callable[[str], None]) -> Iterator[bytes]:
+    """Yield the decompressed data of a gzip file in blocks. Raise ValidationError if it is corrupt."""
+    return _decompress(label, "gzip", cast("BinaryIO", SimpleNamespace(read=lambda _size: next(blocks, b""))), warn)
 
 
 def _decompress(label: str, compression: str, file: BinaryIO, warn: Callable[[str], None]) -> Iterator[bytes]:

@@ -11,7 +11,7 @@ import re
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import count, takewhile
-from typing import Any
+from typing import Any, Protocol
 from urllib.parse import unquote
 
 from ..._core.errors import ValidationError
@@ -33,6 +33,18 @@ _VMWARE_SECURE_BOOT = ("bootOptions.efiSecureBootEnabled", "uefi.secureBoot.enab
 Manifest = Mapping[str, DigestLine]
 
 
+class Members(Protocol):
+    """The files of an appliance, in an `Archive` or in a directory. Each value of `files` has a `size`."""
+
+    label: str
+    cure: str
+
+    @property
+    def files(self) -> Mapping[str, Any]: ...
+
+    def read(self, name: str) -> bytes: ...
+
+
 def extract_disk(label: str, path: str, target: str, scratch: ScratchSpace, timeout: float) -> str:
     """Copy the disk of the archive at `path` into the new file `target`, and return the firmware that it needs.
 
@@ -42,7 +54,7 @@ def extract_disk(label: str, path: str, target: str, scratch: ScratchSpace, time
     deadline = time.monotonic() + timeout
     with open(path, "rb") as file:
         archive = Archive(label, file)
-        manifest = _read_manifest(archive)
+        manifest = read_manifest(archive, archive.ending_with(".mf"))
         parts, firmware = _read_ovf(archive, manifest) if archive.ending_with(".ovf") else _read_box(archive)
         scratch.check_expansion(label, sum(archive.files[part].size for part in parts))
         blocks = (block for part in parts for block in _verified(archive, manifest, part, archive.blocks(part)))
@@ -50,11 +62,10 @@ def extract_disk(label: str, path: str, target: str, scratch: ScratchSpace, time
     return firmware
 
 
-def _single(archive: Archive, names: Sequence[str], noun: str) -> str:
+def _single(archive: Members, names: Sequence[str], noun: str) -> str:
     if len(names) != 1:
         raise ValidationError(
-            f"{archive.label} must contain exactly one {noun}, but contains {len(names) or 'none'}; extract the disk, "
-            "and set path to it."
+            f"{archive.label} must contain exactly one {noun}, but contains {len(names) or 'none'}; {archive.cure}."
         )
     return names[0]
 
@@ -72,50 +83,52 @@ def _read_box(archive: Archive) -> tuple[list[str], str]:
 def _read_ovf(archive: Archive, manifest: Manifest) -> tuple[list[str], str]:
     """Return the files that make up the only disk in the descriptor, and the firmware."""
     name = _single(archive, archive.ending_with(".ovf"), "descriptor (.ovf)")
-    tree = _parse_descriptor(archive.label, b"".join(_verified(archive, manifest, name, [archive.read(name)])))
-    files = {_attribute(node, "id"): node for node in tree.iter("{*}File")}
-    disks = {_attribute(node, "fileRef") for node in tree.iter("{*}Disk")} - {""}
+    tree = read_descriptor(archive, manifest, name)
+    files = {attribute(node, "id"): node for node in tree.iter("{*}File")}
+    disks = {attribute(node, "fileRef") for node in tree.iter("{*}Disk")} - {""}
     file = files.get(_single(archive, sorted(disks), "disk"))
-    parts = [] if file is None else _parts(archive, name, file)
+    parts = [] if file is None else file_names(archive, name, file)
     if not parts:
         raise ValidationError(
             f"{archive.label} does not contain the disk that its descriptor names; download the complete OVA."
         )
-    return parts, _firmware(tree)
+    return parts, firmware_of(tree)
 
 
-def _parts(archive: Archive, descriptor: str, file: Any) -> list[str]:
+def file_names(archive: Members, descriptor: str, file: Any) -> list[str]:
     """Return the file that a `<File>` element names, or its numbered chunks. Return nothing if one is missing."""
-    href, size = _attribute(file, "href"), _attribute(file, "size")
-    if not _attribute(file, "chunkSize"):
+    href, size = attribute(file, "href"), attribute(file, "size")
+    if not attribute(file, "chunkSize"):
         return [name for name in [_resolve(archive, descriptor, href)] if name]
     chunks = list(takewhile(bool, (_resolve(archive, descriptor, f"{href}.{number:09}") for number in count())))
     return chunks if size in ("", str(sum(archive.files[chunk].size for chunk in chunks))) else []
 
 
-def _resolve(archive: Archive, base: str, reference: str) -> str:
+def _resolve(archive: Members, base: str, reference: str) -> str:
     """Return the file that the file `base` refers to, or "". Only some exporters percent-encode references."""
     names = (member_name(posixpath.join(posixpath.dirname(base), text)) for text in (reference, unquote(reference)))
     return next((name for name in names if name in archive.files), "")
 
 
-def _firmware(tree: Any) -> str:
+def firmware_of(tree: Any) -> str:
     """Return the firmware in the extensions of VMware or VirtualBox."""
     nodes = tree.iter("{*}Config", "{*}ExtraConfig")
-    settings = {_attribute(node, "key"): _attribute(node, "value").lower() for node in nodes}
+    settings = {attribute(node, "key"): attribute(node, "value").lower() for node in nodes}
     types = [settings.get("firmware", ""), *(node.get("type", "").lower() for node in tree.iter("{*}Firmware"))]
     if not any(name.startswith("efi") for name in types):
         return ""
     return SECURE_BOOT if "true" in map(settings.get, _VMWARE_SECURE_BOOT) else EFI
 
 
-def _parse_descriptor(label: str, descriptor: bytes) -> Any:
+def read_descriptor(archive: Members, manifest: Manifest, name: str) -> Any:
+    """Return the root element of an OVF file. Raise ValidationError if it is invalid, or can have entities."""
+    label, descriptor = archive.label, b"".join(_verified(archive, manifest, name, [archive.read(name)]))
     try:
         tree = parse_xml(descriptor)
     except (etree.XMLSyntaxError, ValueError) as error:
         raise ValidationError(
             f"{label} has a descriptor (.ovf) that is not XML, or has more than 256 levels "
-            f"({' '.join(str(error).split())[:120]!a}); extract the disk, and set path to it."
+            f"({' '.join(str(error).split())[:120]!a}); {archive.cure}."
         ) from error
     if tree.getroottree().docinfo.internalDTD is not None:
         raise ValidationError(
@@ -125,16 +138,16 @@ def _parse_descriptor(label: str, descriptor: bytes) -> Any:
     return tree
 
 
-def _attribute(node: Any, attribute: str) -> str:
+def attribute(node: Any, key: str) -> str:
     """Return an attribute in any namespace, or ""; programs use different ones."""
-    return next((node.get(name) for name in node.attrib if name.rpartition("}")[2] == attribute), "")
+    return next((node.get(name) for name in node.attrib if name.rpartition("}")[2] == key), "")
 
 
-def _read_manifest(archive: Archive) -> Manifest:
+def read_manifest(archive: Members, names: Sequence[str]) -> Manifest:
     """Return the digests in the optional manifest, by the names that the files have in the archive."""
-    if not archive.ending_with(".mf"):
+    if not names:
         return {}
-    name = _single(archive, archive.ending_with(".mf"), "manifest (.mf)")
+    name = _single(archive, names, "manifest (.mf)")
     manifest = {}
     for text in content_lines(decode_text(archive.read(name))):
         line = parse_line(text)
@@ -147,7 +160,7 @@ def _read_manifest(archive: Archive) -> Manifest:
     return manifest
 
 
-def _verified(archive: Archive, manifest: Manifest, name: str, blocks: Iterable[bytes]) -> Iterator[bytes]:
+def _verified(archive: Members, manifest: Manifest, name: str, blocks: Iterable[bytes]) -> Iterator[bytes]:
     """Yield the blocks of a file. Raise ValidationError at their end if the manifest lists another digest."""
     line = manifest.get(name)
     if line is None:

@@ -53,6 +53,12 @@ def inspect(host: Hypervisor, label: str, path: str, timeout: int) -> ImageFile:
         check_length(label, path, header, status.st_size)
     if format_name == "raw" and is_fixed_vhd(last_sector):
         format_name = "vpc"
+    capacity = checked_capacity(host, label, format_name, path, timeout)
+    return ImageFile(path, format_name, status.st_size, status.st_blocks * 512, capacity)
+
+
+def checked_capacity(host: Hypervisor, label: str, format_name: str, path: str, timeout: int) -> int:
+    """Return the virtual size of an image that refers to no other file. Raise ValidationError if it is damaged."""
     code, output, errors = _qemu_img(host, ["info", "--output=json", "-f", format_name, path], timeout)
     if code:
         raise ValidationError(
@@ -60,7 +66,7 @@ def inspect(host: Hypervisor, label: str, path: str, timeout: int) -> ImageFile:
         )
     if format_name != "raw":
         _check_structure(host, label, format_name, path, timeout)
-    return ImageFile(path, format_name, status.st_size, status.st_blocks * 512, int(json.loads(output)["virtual-size"]))
+    return int(json.loads(output)["virtual-size"])
 
 
 def _last_sector(path: str) -> bytes:

@@ -88,9 +88,15 @@ def convert_into(
 
     By default, qemu-img does not flush, so a power failure could damage a copy that counts as complete.
     """
+    host.run([*launcher, *conversion_into(host, path, image_format, source, source_format, ("-t", cache, *options))])
+
+
+def conversion_into(
+    host: Hypervisor, path: str, image_format: str, source: str, source_format: str, options: Sequence[str]
+) -> list[str]:
+    """Return the command of `convert_into`, for callers that show its progress."""
     _require_created(host, path)
-    rest = ("-t", cache, *options, source, path)
-    host.run([*launcher, "qemu-img", "convert", "-f", source_format, "-O", image_format, *rest])
+    return ["qemu-img", "convert", "-f", source_format, "-O", image_format, *options, source, path]
 
 
 def back_up_into(host: Hypervisor, domain: Any, paths: Sequence[str], xml: str) -> None:

@@ -148,7 +148,7 @@ class _Copy(_Step):
             raise self.changed_meanwhile()
 
 
-def _cache_mode(path: str) -> str:
+def cache_mode(path: str) -> str:
     """Bypass the page cache where the storage allows it: that is faster, and leaves the memory to the guests."""
     try:
         os.close(os.open(path, os.O_RDONLY | os.O_DIRECT))
@@ -166,7 +166,7 @@ def _convert(host: Hypervisor, disk: DiskCopy, image: SourceImage, path: str) ->
         offloads = image.format == "qcow2" and mount is not None and mount.type in _OFFLOADING
         options += ["--target-is-zero", *(["-C"] if offloads else [])]
     try:
-        convert_into(host, path, disk.format, image.path, image.format, options, _ENDS_WITH_RUN, _cache_mode(path))
+        convert_into(host, path, disk.format, image.path, image.format, options, _ENDS_WITH_RUN, cache_mode(path))
     except KvmError as error:
         raise KvmError(
             f"disk {disk.target} was not copied ({str(error).partition(': ')[2].rstrip('.')}); check the free space of "
