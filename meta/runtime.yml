@@ -31,6 +31,7 @@ action_groups:
     - kvm_host_trust
     - kvm_host_watchdog
     - kvm_image_info
+    - kvm_import
     - kvm_media_info
     - kvm_migrate
     - kvm_network

@@ -30,6 +30,7 @@ NOT_IN_SITE = {
     "kvm_snapshot",
     "kvm_trash",
     "kvm_backup",
+    "kvm_import",
     "kvm_vm",
     "kvm_volume",
 }

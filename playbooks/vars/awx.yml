@@ -59,6 +59,17 @@ __awx_job_templates:
     description: Manage the cluster for high availability.
     survey:
       kvm_ha_maintenance: { question_name: Maintenance mode of the cluster, type: multiplechoice, choices: ["false", "true"] }
+  import:
+    description: Import a VM from VMware, oVirt, VirtualBox, or Proxmox.
+    survey:
+      kvm_import_src: { question_name: "Path of the source on the host, or URL of vCenter or ESXi", type: text, required: true }
+      kvm_import_host: *host
+      kvm_import_name: { question_name: Name (the default is that in the source), type: text }
+      kvm_import_networks: { question_name: "Networks, such as vmbr0=default, *=lan", type: text }
+      kvm_import_pool: { question_name: Pool, type: text }
+      kvm_import_identity: { question_name: MAC addresses and UUID, type: multiplechoice, choices: [keep, new] }
+      kvm_import_guest: { question_name: Name in vCenter or ESXi, type: text }
+      kvm_import_password: { question_name: Password for the URL, type: password }
   migrate:
     description: Migrate VMs to other hosts.
     survey:

@@ -315,6 +315,52 @@ adopt:
     type: bool
     default: false
 
+import:
+  kvm_import_src:
+    description: 'Playbook `import`: path of the source on the host, or a URL for virt-v2v.'
+    type: str
+  kvm_import_host:
+    description: Host that reads the source, and gets the VM. Required if there are several hosts.
+    type: str
+  kvm_import_name:
+    description: Name of the new VM. The default is its name in the source.
+    type: str
+  kvm_import_format:
+    description: Format of a file whose name does not show it, such as `proxmox`.
+    type: str
+  kvm_import_networks:
+    description: Networks by a MAC address, a network of the source, or `*`.
+    type: dict
+  kvm_import_pool:
+    description: Pool for the disks. The default is the pool `default`.
+    type: str
+  kvm_import_pools:
+    description: Pools by the name of a disk, or by a storage of Proxmox.
+    type: dict
+  kvm_import_storages:
+    description: Directories on the host by a storage of Proxmox.
+    type: dict
+  kvm_import_convert:
+    description: Adapt the guest with virt-v2v. By default, only guests of VMware are adapted.
+    type: bool
+  kvm_import_identity:
+    description: Keep the MAC addresses and the UUID of the source, or generate new ones.
+    type: str
+    choices: [keep, new]
+    default: keep
+  kvm_import_guest:
+    description: Name of the VM in vCenter or ESXi. The default is `kvm_import_name`.
+    type: str
+  kvm_import_password:
+    description: Password for the URL.
+    type: str
+  kvm_import_input_options:
+    description: Options `-io` of virt-v2v for the URL.
+    type: dict
+  kvm_import_timeout:
+    description: Seconds to wait for each disk, and for virt-v2v. The default is one day.
+    type: int
+
 drift:
   kvm_drift_accept:
     description: Differences that are no [drift](drift.md#accept-a-difference). Each entry has some of the keys `kind`, `name`, `host`, `type`, and

@@ -37,6 +37,7 @@ _FOR_VMS = (
     "_recover",
     "kvm_backup",
     "kvm_fleet",
+    "kvm_import",
     "kvm_migrate",
     "kvm_snapshot",
     "kvm_trash",
@@ -62,7 +63,7 @@ def changes_in(module: str, arguments: Mapping[str, Any], result: Mapping[str, A
         return
     vms = {vm["name"]: vm for vm in result.get("vms") or ()}
     for entry in result.get("plan") or ():
-        name = entry.get("name", "")
+        name = entry.get("name") or (result.get("vm") or {}).get("name", "")
         if module not in _FOR_VMS:
             subject, place = _KINDS.get(module, "").format(name), host
         else:

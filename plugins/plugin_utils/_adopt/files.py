@@ -47,10 +47,15 @@ def vms_variable(host: str) -> str:
 
 def host_text(group: str, host: str, variables: dict[str, Any], vms: list[dict[str, Any]]) -> str:
     """Return the file of a host. Its VMs are a variable of the group, because they can move to other hosts."""
+    return _signed(yaml_text({group: {"hosts": {host: variables}, "vars": {vms_variable(host): vms}}}))
+
+
+def yaml_text(variables: dict[str, Any]) -> str:
+    """Return variables as YAML in which Ansible evaluates nothing."""
     # The types that Ansible derives from str and dict cannot be dumped.
-    inventory = json.loads(json.dumps({group: {"hosts": {host: variables}, "vars": {vms_variable(host): vms}}}))
-    return _signed(
-        yaml.dump(inventory, Dumper=_Dumper, sort_keys=False, default_flow_style=None, allow_unicode=True, width=160)
+    plain = json.loads(json.dumps(variables))
+    return str(
+        yaml.dump(plain, Dumper=_Dumper, sort_keys=False, default_flow_style=None, allow_unicode=True, width=160)
     )
 
 

@@ -18,6 +18,7 @@ import yaml
 from tests.integration.playbooks.running import INVENTORY
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import DIRTY, assert_success
+from tests.integration.support.imports import importer
 from tests.integration.support.inventories import Run
 from tests.integration.support.job_templates import JOB_TEMPLATES, Job, run_job_template
 from tests.integration.support.lab import SSH, Lab
@@ -25,6 +26,8 @@ from tests.integration.support.marks import memory_pool
 from tests.integration.support.modules import Modules
 from tests.integration.support.records import cleaned
 from tests.integration.support.updates import update_source
+
+__all__ = ["importer"]
 
 # These change the hosts permanently, so the tests of onboarding and networks run them.
 TESTED_ELSEWHERE = {"failover_drill", "ha", "network", "onboard", "retire", "site"}
@@ -190,6 +193,13 @@ def test_undelete(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
         assert_success(run_module(FIRST, "kvm_vm", name=f"{NAME}-a", state="absent", remove_disks=True))
         jobs.run("undelete", {"kvm_select": f"{NAME}-a", "kvm_undelete_force": "false"}, FIRST)
         assert lab.domain(FIRST, f"{NAME}-a").UUIDString() == uuid
+
+
+def test_import(jobs, importer):
+    answers = {"kvm_import_src": importer.pack("ovirt"), "kvm_import_host": importer.host}
+    answers.update(kvm_import_networks="ovirtmgmt=default, *=default", kvm_import_password="pa55")
+    assert "pa55" not in jobs.run("import", answers, importer.host).output
+    assert len(importer.volumes()) == 2
 
 
 def test_adopt(jobs, domain, tmp_path):

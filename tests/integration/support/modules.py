@@ -84,7 +84,7 @@ class Modules:
         """Return the result of a module, always with `failed` and `changed`. Names without dots are modules of this
         collection.
         """
-        if "." not in module and not _transfers_files(args):
+        if "." not in module and (module == "kvm_import" or not _transfers_files(args)):
             result = {"failed": False, "changed": False, **self._server(host).run(module, args, check, diff)}
         else:
             result = self._run(host, module, args, check_mode=check, diff=diff)

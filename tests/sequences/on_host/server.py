@@ -174,6 +174,14 @@ class Host:
     def create_image(self, *arguments):
         images.create_image(*arguments)
 
+    def create_proxmox_vm(self, name, image_format, marks):
+        """Write a VM as Proxmox stores it, and return the path of its configuration."""
+        folder, volume = Path("/srv/media", name), f"vm-100-disk-0.{image_format}"
+        folder.mkdir()
+        images.create_image(str(folder / volume), image_format, marks, 2**20)
+        (folder / "100.conf").write_text(f"memory: 8\nscsihw: virtio-scsi-pci\nscsi0: local:100/{volume},size=1M\n")
+        return str(folder / "100.conf")
+
     def backup_target(self):
         return self._target
 

@@ -114,6 +114,13 @@ class PreviousDisk(Element):
     format = Text("./@format")
 
 
+class ImportSource(Element):
+    """The file or URL that a VM was imported from, and a digest of what it had then. See _vm/importer."""
+
+    location = Text("./@location")
+    fingerprint = Text("./@fingerprint")
+
+
 class SnapshotDefinition(Element):
     """A snapshot of a VM that is being migrated or renamed."""
 
@@ -205,6 +212,7 @@ class VmMetadata(Element):
     cloned_from = Text(_q("cloned_from"))
     # The backup ("UUID/ID") that the VM was last restored from.
     restored_from = Text(_q("restored_from"))
+    imported_from = ReplacedGroup(_q("imported_from"), ImportSource, "")
     snapshots = ElementList(_q("snapshots"), SnapshotDefinition, "", key=("name",))
     # Only in the definition of a snapshot: an image of it that another tool has overwritten.
     overwritten = Text(_q("overwritten"))

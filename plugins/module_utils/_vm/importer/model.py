@@ -1,0 +1,142 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A foreign VM as its reader describes it, in the options of kvm_vm, and the values that all readers convert."""
+
+from __future__ import annotations
+
+import dataclasses
+import re
+import uuid
+from dataclasses import field
+from typing import Any
+
+from ..._core.errors import ValidationError
+from ..._core.text import first_invalid_char, printable
+from .files import Part
+
+Options = dict[str, Any]
+
+MAX_DEVICES = 128
+MAX_VCPUS, MAX_MEBIBYTES = 4096, 2**26
+
+
+@dataclasses.dataclass
+class ForeignDisk:
+    """A disk with the `name` and the `storage` that it has in the source. `options` are suboptions of `disks`.
+
+    Its image is its `parts`, one after the other, or the extents of the VMDK `descriptor`. A disk without parts is
+    empty. An empty `format` is detected. `capacity` in bytes only counts if the image cannot be opened in place.
+    """
+
+    name: str
+    parts: list[Part]
+    format: str = ""
+    options: Options = field(default_factory=dict)
+    storage: str = ""
+    capacity: int = 0
+    is_gzipped: bool = False
+    descriptor: str = ""
+
+    @property
+    def is_packed(self) -> bool:
+        """Return whether qemu-img can only read a temporary copy."""
+        is_split = len(self.parts) > 1 and not self.descriptor
+        return self.is_gzipped or is_split or any(part.content for part in self.parts)
+
+
+@dataclasses.dataclass
+class ForeignNic:
+    """A NIC on a `network` of the source. `options` are suboptions of `nics`."""
+
+    network: str
+    options: Options = field(default_factory=dict)
+
+
+@dataclasses.dataclass
+class ForeignVm:
+    """A VM. `options` are those of kvm_vm without disks and NICs, and must name nothing of the host.
+
+    `state_files` has UEFI variables and TPM state by their names in a backup. `convert` is set if the guest needs
+    virt-v2v. `busy` is the reason why its disks cannot be copied now.
+    """
+
+    name: str
+    options: Options = field(default_factory=dict)
+    disks: list[ForeignDisk] = field(default_factory=list)
+    nics: list[ForeignNic] = field(default_factory=list)
+    dropped: list[str] = field(default_factory=list)
+    state_files: dict[str, bytes] = field(default_factory=dict)
+    convert: bool = False
+    busy: str = ""
+
+    def drop(self, setting: str, reason: str = "") -> None:
+        """List a setting that the new VM does not get. Values are not listed, because they can be passwords."""
+        self.dropped.append(printable(setting[:80]) + (f" ({reason})" if reason else ""))
+
+    def set_cpus(self, count: int, cores: int = 0, threads: int = 1) -> None:
+        """Set the number of vCPUs, and their topology if the `cores` of a socket are known and fit."""
+        self.options["vcpus"] = count
+        if cores and count > 1 and count % (cores * threads) == 0:
+            topology = {"sockets": count // (cores * threads), "cores": cores, "threads": threads}
+            self.options["cpu"] = {"topology": topology}
+
+    def set_firmware(self, is_efi: bool, secure_boot: bool = False) -> None:
+        """Set the firmware. Without a value for Secure Boot, libvirt may turn it on."""
+        self.options.update({"firmware": "efi", "secure_boot": secure_boot} if is_efi else {})
+
+    def set_clock(self, is_windows: bool, is_local: bool | None = None) -> None:
+        """Set the clock, which Windows expects in local time, and the features of Hyper-V that work on all hosts."""
+        if is_windows if is_local is None else is_local:
+            self.options["clock"] = {"offset": "localtime"}
+        if is_windows:
+            self.options["features"] = {"hyperv": {"relaxed": True, "vapic": True, "spinlocks": True}}
+
+    def set_description(self, text: str) -> None:
+        """Set the description, without the characters that XML does not allow."""
+        kept = "".join(char for char in text[:8192] if not first_invalid_char(char)).strip()
+        self.options.update({"description": kept} if kept else {})
+
+    def set_uuid(self, text: str) -> None:
+        """Keep the UUID by which the guest knows its machine, if it is one."""
+        digits = re.sub("[-{} ]", "", text)
+        if re.fullmatch("[0-9a-fA-F]{32}", digits) and int(digits, 16):
+            self.options["uuid"] = str(uuid.UUID(digits))
+
+    def add_tpm(self, setting: str, version: str = "2.0") -> None:
+        """Give the VM a TPM, and list that it is empty."""
+        self.options["tpm"] = {"version": version, "model": "tpm-tis"}
+        self.drop(setting, "the new TPM is empty; BitLocker asks for its recovery key")
+
+
+def invalid(label: str, setting: str, value: str, expected: str) -> ValidationError:
+    """Return the error for a value in the file `label`."""
+    return ValidationError(f"{label}: {setting} is {value[:60]!a}, but must be {expected}; correct the file.")
+
+
+def number(label: str, setting: str, text: str, most: int, least: int = 1) -> int:
+    """Return a whole number. Raise ValidationError if it is none, or is out of range."""
+    if not (re.fullmatch("[0-9]{1,20}", text.strip()) and least <= int(text) <= most):
+        raise invalid(label, setting, text, f"a number from {least} to {most}")
+    return int(text)
+
+
+def mac_option(label: str, text: str) -> Options:
+    """Return the suboption for a MAC address with or without separators, or none for an empty text."""
+    digits = re.sub("[-:. ]", "", text).lower()
+    if not digits.strip("0"):
+        return {}
+    if not re.fullmatch("[0-9a-f]{12}", digits):
+        raise invalid(label, "a MAC address", text, "six bytes, such as 52:54:00:12:34:56")
+    return {"mac": bytes.fromhex(digits).hex(":")}
+
+
+def is_true(text: str) -> bool:
+    """Return whether a text is one of the spellings of true."""
+    return text.strip().lower() in ("1", "true", "yes", "on")
+
+
+def check_count(label: str, noun: str, count: int) -> None:
+    """Raise ValidationError if a VM has more disks or NICs than any real one."""
+    if count > MAX_DEVICES:
+        raise ValidationError(f"{label} has {count} {noun}, but at most {MAX_DEVICES} are supported; remove some.")

@@ -1,0 +1,96 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find the description of a VM in `src`, and read it."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+from collections.abc import Callable
+from contextlib import ExitStack
+from typing import NamedTuple
+
+from ..._core.errors import ValidationError
+from ..._storage.image.formats import COMPRESSED_FORMATS, OVA, image_format
+from ..._storage.image.image import HEADER_BYTES
+from .files import Files, Folder, Part, Tar, readable
+from .model import ForeignVm
+from .ovf import read_ovf
+from .proxmox import read_proxmox
+from .spec import ImportSpec
+from .vmx import read_vmx
+
+
+class Reader(NamedTuple):
+    """The end of the name of a descriptor, and the function that reads it."""
+
+    suffix: str
+    read: Callable[[Files, str, ImportSpec], ForeignVm]
+
+
+# By the values of the option `format`.
+READERS = {
+    "ova": Reader(".ovf", lambda files, name, _spec: read_ovf(files, name)),
+    "vmx": Reader(".vmx", lambda files, name, _spec: read_vmx(files, name)),
+    "proxmox": Reader(".conf", lambda files, name, spec: read_proxmox(files, name, spec.storages)),
+}
+
+
+def location_of(spec: ImportSpec) -> str:
+    """Return the source as the metadata of the VM names it."""
+    return f"{spec.src} {spec.guest}".strip() if spec.scheme else os.path.abspath(os.path.expanduser(spec.src))
+
+
+def read_source(spec: ImportSpec, stack: ExitStack) -> tuple[ForeignVm, str]:
+    """Return the VM in a file or directory, and a digest that changes with its descriptor and its disks."""
+    files, name = _open(location_of(spec), spec.format, stack)
+    formats = [key for key, reader in READERS.items() if name.lower().endswith(reader.suffix)]
+    if spec.format == "auto" and not formats:
+        raise ValidationError(
+            f"{spec.src} is not an OVA, and its name does not end with {_suffixes('auto', ' or ')}; correct src, or "
+            "set format. To use a single disk, create a template from it."
+        )
+    vm = READERS[formats[0] if spec.format == "auto" else spec.format].read(files, name, spec)
+    images = [(part.size, part.modified) for disk in vm.disks for part in disk.parts]
+    return vm, hashlib.sha256(files.read(name) + repr(images).encode()).hexdigest()[:32]
+
+
+def _suffixes(source_format: str, separator: str) -> str:
+    return separator.join(reader.suffix for key, reader in READERS.items() if source_format in ("auto", key))
+
+
+def _open(location: str, source_format: str, stack: ExitStack) -> tuple[Files, str]:
+    """Return the files of the VM, and the name of its descriptor. Only the path that the user has set can be a link."""
+    path, suffixes = os.path.realpath(location), _suffixes(source_format, " ").split()
+    with readable(location):
+        os.stat(path)
+    folder = Folder(path if os.path.isdir(path) else os.path.dirname(path), stack)
+    name = _only(folder, [*suffixes, ".ova"]) if os.path.isdir(path) else os.path.basename(path)
+    whole = folder.part(name)
+    if not _is_archive(whole):
+        return folder, name
+    archive = Tar(whole, stack)
+    return archive, _only(archive, [".ovf"])
+
+
+def _only(files: Files, suffixes: list[str]) -> str:
+    names = files.ending_with(*suffixes)
+    if len(names) != 1:
+        cure = "set src to the file of the VM" if isinstance(files, Folder) else files.cure
+        raise ValidationError(f"{files.label} has {len(names)} files that end with {' or '.join(suffixes)}; {cure}.")
+    return names[0]
+
+
+def _is_archive(whole: Part) -> bool:
+    header = whole.read(0, HEADER_BYTES)
+    if header.startswith(b"VMA\0"):
+        raise ValidationError(f"{whole.label} is a backup of Proxmox; unpack it there with 'vma extract'.")
+    try:
+        found = image_format(whole.label, header, whole.size)
+    except ValidationError:
+        found = ""
+    if found in COMPRESSED_FORMATS:
+        raise ValidationError(f"{whole.label} is compressed; unpack it with {found} first.")
+    # The oldest format of tar has no signature.
+    return found == OVA or whole.path.lower().endswith(".ova")

@@ -1,0 +1,80 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Playbook import: one host reads the source, and its VM is compared with those of all hosts."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ...module_utils._core.errors import ValidationError
+from ...module_utils._vm.importer.spec import passwords_in
+from .._adopt.files import yaml_text
+from .macs import mac_usage
+from .picture import Cluster, Facts
+from .plan import Plan, Reader, Step, check_is_on, read_state, refuse
+
+_VALUES = ("src", "name", "format", "pool", "convert", "identity", "guest", "timeout")
+_MAPS = ("networks", "pools", "storages", "input_options")
+
+
+def _options(settings: Facts) -> dict[str, Any]:
+    """Return the options of kvm_import without the password."""
+    values = {name: settings[f"import_{name}"] for name in _VALUES}
+    if not values["src"]:
+        raise ValidationError("kvm_import_src is missing; set the path of the source on the host, or its URL.")
+    if passwords_in(values["src"]):
+        raise ValidationError("kvm_import_src contains a password; set kvm_import_password instead.")
+    maps = {name: settings[f"import_{name}"] or {} for name in _MAPS}
+    return {**{name: value for name, value in values.items() if value not in (None, "")}, **maps}
+
+
+def read(host: Reader) -> dict[str, Any]:
+    """Read the VMs of a host. The host that gets the VM also plans the import."""
+    options, wanted = _options(host.settings), host.settings["import_host"]
+    if wanted != host.name and (wanted or len(host.active) > 1):
+        return read_state(host)
+    preview = host.preview("kvm_import", **options, password=host.settings["import_password"] or None)
+    return {**read_state(host), "import": {key: preview.get(key) for key in ("failed", "msg", "changed", "entry")}}
+
+
+def plan_import(cluster: Cluster) -> Plan:
+    """Return the options for the host. A name, a UUID, and a MAC address must be unique in all clusters of the run."""
+    hosts, wanted = cluster.play, cluster.settings["import_host"]
+    check_is_on(cluster, wanted or "")
+    if not wanted and len(hosts) > 1:
+        refuse([f"kvm_import_host is missing; choose the host that can read the source: {', '.join(hosts)}."])
+    name = wanted or next(iter(hosts))
+    host = hosts.get(name)
+    if host is None:
+        raise ValidationError(f"kvm_import_host: {name} has not answered, or is not in this run; choose another host.")
+    if name not in cluster.hosts:
+        return Plan()
+    preview = host.facts["import"]
+    refuse([preview["msg"]] if preview["failed"] else [])
+    others = {other: found.vms for other, found in hosts.items() if found and other != name}
+    owners = mac_usage(others)["owners"]
+    silent = ", ".join(sorted({*cluster.silent, *(other for other, found in hosts.items() if not found)}))
+    notes = [f"The VMs of {silent} are unknown, and may have the same name or MAC address."] if silent else []
+    if preview["changed"]:
+        refuse(_conflict(preview["entry"], other, vm) for other, vms in others.items() for vm in vms)
+    options = {**_options(host.settings), "cluster_macs": {"owners": owners}}
+    return Plan([Step("import", [name])], {name: {"options": options}}, notes)
+
+
+def _conflict(entry: Facts, host: str, vm: Facts) -> str:
+    if vm["name"] == entry["name"]:
+        return f"VM '{vm['name']}' exists on {host}; if it is another VM, set kvm_import_name."
+    shared = {entry["uuid"], *(nic["mac"] for nic in entry.get("nics", ()))}
+    shared &= {vm["uuid"], *(nic.get("mac") for nic in vm["nics"])}
+    cure = "if both VMs are to exist, set kvm_import_identity to new"
+    return f"VM '{vm['name']}' on {host} has {' and '.join(sorted(shared))} of the source; {cure}." if shared else ""
+
+
+def describe(cluster: Cluster) -> Plan:
+    """Return the lines about the imported VM."""
+    name = cluster.step["host"]
+    result = cluster.hosts[name].results["imported"]
+    dropped = ["Dropped settings:", *(f"  {line}" for line in result["dropped"])] if result["dropped"] else []
+    entry = yaml_text({"kvm_vms": [result["entry"]]}).splitlines()
+    return Plan(parts={name: {"lines": [*dropped, *entry]}})

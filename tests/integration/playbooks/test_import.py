@@ -1,0 +1,68 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The commands of the page about imports."""
+
+from __future__ import annotations
+
+import re
+
+import yaml
+
+from tests.integration.modules.test_import import FETCH, NOTHING, PASSWORD
+from tests.integration.playbooks.running import ROOT, run_command
+from tests.integration.support import foreign
+from tests.integration.support.cleaning import remove_all
+from tests.integration.support.fixtures import assert_success
+from tests.integration.support.imports import importer
+from tools.pages import commands
+
+__all__ = ["importer"]
+
+OVA, PROXMOX, VCENTER = commands("import.md")
+INVENTORY = yaml.safe_load(re.search(r"```yaml\n(.*?)```", (ROOT / "docs/import.md").read_text(), re.DOTALL)[1])
+
+
+def run(command, code=0, **variables):
+    result = run_command(command.replace("\\\n", " "), {**INVENTORY, **variables})
+    assert result.code == code, result.output
+    return result
+
+
+def imported(result):
+    return next(found for _host, found in result.results("kvm_import"))
+
+
+def test_ova(importer):
+    result = run(f"{OVA} --limit h1".replace("/srv/import/web01.ova", importer.pack("ovirt")))
+    importer.check_content(imported(result))
+    for text in ("kvm_vms:", f"- name: {importer.name}", "AutoStartup", f"{importer.name}: define VM"):
+        assert text in result.output
+
+
+def test_proxmox_in_a_cluster(importer, lab, run_module):
+    vm, src = importer, importer.pack("proxmox")
+    vm.sh("mkdir storage; mv proxmox/images storage")
+    command = PROXMOX.replace("/srv/import/100.conf", src).replace("/mnt/proxmox", f"{vm.directory}/storage")
+    assert "kvm_import_host is missing" in run(command.replace("-e kvm_import_host=h1", ""), 2).output
+    other = {"name": f"{vm.name}-other", "memory": "32MiB", "disks": []}
+    assert_success(run_module("h2", "kvm_vm", **other, nics=[{"bridge": "lo", "mac": foreign.MACS[1]}]))
+    try:
+        assert f"on h2 has {foreign.MACS[1]} of the source" in run(command, 2).output
+        assert "exists on h2" in run(command, 2, kvm_import_name=other["name"]).output
+    finally:
+        remove_all(lab.libvirt("h2"), vm.name)
+    assert "kvm_vms:" in run(f"{command} --check").output
+    assert vm.volumes() == []
+    assert imported(run(command))["vm"]["nics"][1]["mtu"] == 1400
+    assert not any(run(command).changed.values())
+
+
+def test_vcenter_with_a_stand_in(importer):
+    importer.install("nbdkit", NOTHING)
+    importer.install("virt-v2v", FETCH)
+    command = f"{VCENTER} --limit h1 -vvv".replace("app01", importer.name).replace("example.com", "invalid")
+    result = run(command, kvm_import_password=PASSWORD)
+    importer.check_content(imported(result))
+    assert importer.sh("cat password") == PASSWORD
+    assert "pa55" not in result.output
