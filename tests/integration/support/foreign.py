@@ -22,7 +22,7 @@ _NAMESPACES = f"""xmlns="http://schemas.dmtf.org/ovf/envelope/1" xmlns:ovf="http
   xmlns:rasd="{_CIM}ResourceAllocationSettingData" xmlns:vssd="{_CIM}VirtualSystemSettingData\""""
 _STREAM = "http://www.vmware.com/interfaces/specifications/vmdk.html#streamOptimized"
 _OVIRT_DISKS = [f"0a6f1b3c-52d4-4c8e-b7a9-00000000000{number}" for number in (1, 2)]
-_OVIRT_IMAGES = [f"c41e9d70-8f25-4b16-a3d2-00000000000{number}" for number in (1, 2)]
+OVIRT_IMAGES = [f"c41e9d70-8f25-4b16-a3d2-00000000000{number}" for number in (1, 2)]
 
 
 def _item(more="", **values):
@@ -120,11 +120,11 @@ def ovirt_ovf(name, memory, sizes):
     def device(kind, model):
         return f"<Type>{kind}</Type><Device>{model}</Device><IsPlugged>true</IsPlugged><IsReadOnly>false</IsReadOnly>"
 
-    files = [f'<File ovf:href="{image}" ovf:id="{image}"></File>' for image in _OVIRT_IMAGES]
+    files = [f'<File ovf:href="{image}" ovf:id="{image}"></File>' for image in OVIRT_IMAGES]
     kinds = [("COW", "VirtIO_SCSI", "true"), ("RAW", "VirtIO_SCSI", "false")]
     disks = [
         f'<Disk ovf:diskId="{_OVIRT_DISKS[n]}" ovf:capacity="{-(-sizes[n] // 2**30)}" ovf:parentRef="" '
-        f'ovf:capacityAllocationUnits="byte * 2^30" ovf:fileRef="{_OVIRT_IMAGES[n]}" ovf:volume-format="{kind}" '
+        f'ovf:capacityAllocationUnits="byte * 2^30" ovf:fileRef="{OVIRT_IMAGES[n]}" ovf:volume-format="{kind}" '
         f'ovf:disk-interface="{bus}" ovf:boot="{boots}" ovf:disk-alias="{name}_Disk{n + 1}"></Disk>'
         for n, (kind, bus, boots) in enumerate(kinds)
     ]
@@ -281,7 +281,7 @@ def pack(source_format, directory, name, memory, disks):
         convert(disks[1], directory / f"{name}_1.vmdk", "vmdk", "twoGbMaxExtentSparse")
         return _write(directory / f"{name}.vmx", vmx(name, memory))
     if source_format == "ovirt":
-        images = [convert(disk, directory / image, "qcow2") for disk, image in zip(disks, _OVIRT_IMAGES)]
+        images = [convert(disk, directory / image, "qcow2") for disk, image in zip(disks, OVIRT_IMAGES)]
         return archive(
             directory / f"{name}.ova", [_write(directory / "vm.ovf", ovirt_ovf(name, memory, sizes)), *images]
         )

@@ -91,7 +91,7 @@ def _drop_others(vm: ForeignVm, system: Any, items: Sequence[Item], read: Sequen
         elif item["type"] not in _OVIRT_STANDARD:
             vm.drop(item.name)
     for node in system.iterchildren("{*}*"):
-        is_set = len(node) or (node.text or "").strip().lower() not in _UNSET
+        is_set = len(node) or node.attrib or (node.text or "").strip().lower() not in _UNSET
         if is_set and _tag(node) not in read:
             vm.drop(_tag(node))
 
