@@ -17,6 +17,7 @@ action_groups:
     - kvm_backup
     - kvm_backup_info
     - kvm_console
+    - kvm_export
     - kvm_fleet
     - kvm_guest
     - kvm_ha

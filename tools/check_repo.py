@@ -21,6 +21,7 @@ ACTION_GROUP = "kvm"
 # The roles manage VMs, and volumes are created with VMs and templates. Disks are moved on demand.
 NOT_IN_SITE = {
     "kvm_console",
+    "kvm_export",
     "kvm_fleet",
     "kvm_guest",
     "kvm_ha",

@@ -47,6 +47,13 @@ __awx_job_templates:
       kvm_maintenance_host: &host { question_name: Host, type: multiplechoice, choices: "{{ groups.kvm_hosts }}", required: true }
       kvm_maintenance_state: { question_name: State, type: multiplechoice, choices: [maintenance, active], default: maintenance }
       kvm_maintenance_strategy: { question_name: VMs that cannot be migrated, type: multiplechoice, choices: [fail, shut_down, leave] }
+  export:
+    description: Write VMs and templates to a directory of their hosts, for another platform.
+    survey:
+      kvm_select: { question_name: "VMs, such as web01, web*, or tag_web (separated by commas)", type: text }
+      kvm_export_templates: { question_name: Templates (separated by commas), type: text }
+      kvm_export_format: { question_name: Format, type: multiplechoice, choices: [qcow2, ovirt, vmware] }
+      kvm_export_overwrite: { question_name: Replace outdated exports, type: multiplechoice, choices: ["false", "true"] }
   failover_drill:
     description: Cause a real failure in the cluster, and report the recovery.
     survey:

@@ -361,6 +361,37 @@ import:
     description: Seconds to wait for each disk, and for virt-v2v. The default is one day.
     type: int
 
+export:
+  kvm_export_dest:
+    description: Directory or pool on the hosts to which the playbook `export` writes. It must exist.
+    type: str
+  kvm_export_format:
+    description: '`qcow2` for images with their definition, or an OVA for `ovirt` or `vmware`.'
+    type: str
+    default: qcow2
+    choices:
+      - qcow2
+      - ovirt
+      - vmware
+  kvm_export_templates:
+    description: Templates to export, each as `NAME` or `NAME:VERSION`.
+    type: raw
+  kvm_export_exclude_disks:
+    description: Names or targets of disks that are not exported.
+    type: raw
+  kvm_export_overwrite:
+    description: Replace exports that are outdated.
+    type: bool
+    default: false
+  kvm_export_decrypt:
+    description: Export encrypted disks in clear text.
+    type: bool
+    default: false
+  kvm_export_tpm_state:
+    description: Export the state of emulated TPMs, with their keys in clear text.
+    type: bool
+    default: false
+
 drift:
   kvm_drift_accept:
     description: Differences that are no [drift](drift.md#accept-a-difference). Each entry has some of the keys `kind`, `name`, `host`, `type`, and

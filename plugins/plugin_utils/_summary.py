@@ -36,6 +36,7 @@ _FOR_VMS = (
     "_balloon",
     "_recover",
     "kvm_backup",
+    "kvm_export",
     "kvm_fleet",
     "kvm_import",
     "kvm_migrate",

@@ -186,6 +186,13 @@ def test_restore(jobs: Jobs, lab: Lab, run_module: Modules, domain: Any) -> None
     assert (lab.domain(FIRST, f"{NAME}-copy").isActive(), domain.isActive()) == (1, 0)
 
 
+def test_export(jobs: Jobs, lab: Lab, domain: Any) -> None:
+    lab.exec(FIRST, "mkdir", POOL["target"])
+    answers = {"kvm_select": domain.name(), "kvm_export_format": "qcow2", "kvm_export_overwrite": "false"}
+    jobs.run("export", answers, FIRST, kvm_export_dest=POOL["target"])
+    assert lab.exec(FIRST, "ls", POOL["target"]).split() == [f"{NAME}-qcow2"]
+
+
 def test_undelete(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
     with memory_pool(lab, FIRST, f"{NAME}-pool"):
         disks = [{"name": "root", "size": "1MiB", "pool": f"{NAME}-pool"}]

@@ -69,4 +69,5 @@ def test_only_modules_for_vms_and_templates_contain_the_schema_of_devices() -> N
         *("kvm_template", "kvm_template_info", "_host_state", "_overview", "_balloon"),
         *("kvm_backup", "_backup_timers", "_request"),
         "kvm_import",
+        "kvm_export",
     }

@@ -156,6 +156,15 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_vm/backup/store_changes.py:set_marks os.unlink",
         "module_utils/_vm/backup/store_changes.py:writing os.rename",
     },
+    "the hidden directory of an export; a former export only gets there inside `with unused(...)`": {
+        "module_utils/_vm/export/changes.py:_copy qemu-img convert",
+        "module_utils/_vm/export/store.py:_discard os.rename",
+        "module_utils/_vm/export/store.py:_discard shutil.rmtree",
+        "module_utils/_vm/export/store.py:complete os.rename",
+        "module_utils/_vm/export/store.py:consumed os.unlink",
+        "module_utils/_vm/export/store.py:locked open",
+        "module_utils/_vm/export/store.py:remove_partial os.unlink",
+    },
     "/dev/null": {"module_utils/_vm/backup/guard.py:_guard open"},
     "an option with the name of a method": {
         "module_utils/_storage/volume/plan.py:_plan_delete wipe",
