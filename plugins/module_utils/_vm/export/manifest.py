@@ -21,7 +21,7 @@ from ..backup.manifest import File
 
 FORMAT = 1
 MANIFEST, SUMS, VARIABLES_FILE = "export.json", "SHA256SUMS", "variables.yml"
-_MAX_SIZE = MIB
+_MAX_SIZE = 4 * MIB
 _FILE_NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}")
 
 
@@ -58,21 +58,17 @@ class Manifest:
         return to_json({"format": FORMAT, **asdict(self)}).encode()
 
 
-def read_file(directory: str, name: str, limit: int) -> bytes:
-    """Return the content of a regular file of an export. Raise DamagedError, also for a link."""
-    try:
-        with open(os.open(os.path.join(directory, name), os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK), "rb") as file:
-            status = os.fstat(file.fileno())
-            if not stat.S_ISREG(status.st_mode) or status.st_size > limit:
-                raise DamagedError(f"{name} is not a file of at most {limit // MIB} MiB")
-            return file.read(limit)
-    except OSError as error:
-        raise DamagedError(f"{name} cannot be read ({error.strerror})") from error
-
-
 def read_manifest(directory: str) -> Manifest:
     """Return the description of the export in a directory. Raise DamagedError."""
-    content = read_file(directory, MANIFEST, _MAX_SIZE)
+    try:
+        with open(os.open(f"{directory}/{MANIFEST}", os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK), "rb") as file:
+            return parse_manifest(file.read(_MAX_SIZE) or b"")
+    except OSError as error:
+        raise DamagedError(f"{MANIFEST} cannot be read ({error.strerror})") from error
+
+
+def parse_manifest(content: bytes) -> Manifest:
+    """Return the description in the content of its file. Raise DamagedError."""
     try:
         values = json.loads(content)
         if _typed(values, format=int)["format"] > FORMAT:
