@@ -120,6 +120,8 @@ template_library_templates: "{{ kvm_templates | default([]) }}"
 template_library_only: "{{ kvm_only_templates | default([]) }}"
 template_library_pools: "{{ kvm_pools | default([]) }}"
 template_library_catalog: "{{ kvm_image_catalog | default([]) }}"
+template_library_glance_url: "{{ kvm_glance_url | default('') }}"
+template_library_glance_token: "{{ kvm_glance_token | default('') }}"
 template_library_trash_days: "{{ kvm_trash_days | default(3) }}"
 template_library_uri: "{{ kvm_uri | default(omit) }}"
 

@@ -39,10 +39,14 @@ options:
     default: default
   known:
     description:
-      - Images in the osinfo-db of the host, in the format of RV(kvmops.datacenter.kvm_image_info#module:images).
+      - Images and installers, as M(kvmops.datacenter.kvm_image_info) returns them.
     type: list
     elements: dict
     default: []
+  token:
+    description: Token of OpenStack for the templates whose image is one of Glance in O(known).
+    type: str
+    default: ''
 seealso:
   - module: kvmops.datacenter.kvm_template
   - plugin: kvmops.datacenter.image_catalog
@@ -86,13 +90,14 @@ def resolve_images(
     pool: str = "default",
     known: Sequence[Mapping[str, Any]] = (),
     catalogue: Images | None = None,
+    token: str = "",
 ) -> list[dict[str, Any]]:
     """Return the templates with the options of their images; raise AnsibleFilterError if an entry is invalid."""
     from ..module_utils._core.errors import ValidationError
     from ..plugin_utils._catalog import images
 
     try:
-        return images.resolve_images(templates, images.with_osinfo(catalog or catalogue or {}, known), pool)
+        return images.resolve_images(templates, images.with_osinfo(catalog or catalogue or {}, known, token), pool)
     except ValidationError as error:
         raise AnsibleFilterError(str(error)) from None
 

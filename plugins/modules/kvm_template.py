@@ -87,6 +87,11 @@ options:
       - The URL can follow V(sha256:) or V(sha512:), as in C(ansible.builtin.get_url). The file can also contain only
         the digest.
     type: str
+  token:
+    description:
+      - Token of OpenStack for an O(url) of Glance, which M(kvmops.datacenter.kvm_image_info) lists. It is sent in the
+        header C(X-Auth-Token), and not after a redirect.
+    type: str
   checksum_keyring:
     description:
       - Path of a keyring on the host, in binary format, such as V(/usr/share/keyrings/debian-role-keys.gpg). The

@@ -298,6 +298,7 @@ OPTIONS: dict[str, Any] = json.loads(r"""
   "src": {"type": "path"},
   "path": {"type": "path"},
   "url": {"type": "str"},
+  "token": {"type": "str", "no_log": true},
   "checksum": {"type": "str"},
   "checksum_keyring": {"type": "path", "no_log": false},
   "volume": {

@@ -13,6 +13,7 @@ from typing import Any
 from ...module_utils._core.arguments import argument_errors
 from ...module_utils._core.as_typed import as_typed
 from ...module_utils._core.errors import ValidationError
+from ...module_utils._storage.image.glance import PREFIX as GLANCE
 from .._entries import check_entries, template_options
 from .document import read_document
 
@@ -24,6 +25,7 @@ _SOURCES = ("src", "path", "url", "iso", "volume", "vm")
 _SUFFIXES = (".yml", ".yaml")
 # Options of a template that an image cannot set.
 _TEMPLATE_ONLY = ("name", "state", "pool")
+_KNOWN_OPTIONS = ("url", "iso", "os", "description", "version", "checksum", "defaults")
 
 
 def read_catalog(directories: Sequence[str | Path]) -> dict[str, Entry]:
@@ -70,9 +72,21 @@ def _sources(entry: Entry) -> list[str]:
     return [option for option in _SOURCES if entry.get(option)]
 
 
-def with_osinfo(catalog: Catalog, images: Sequence[Entry]) -> Catalog:
-    """Return a catalog that also has the images of kvm_image_info. Its own entries take precedence."""
-    return {**{image["name"]: {key: image[key] for key in ("url", "os", "description")} for image in images}, **catalog}
+def with_osinfo(catalog: Catalog, images: Sequence[Entry], token: str = "") -> Catalog:
+    """Return a catalog that also has the images of kvm_image_info. Its own entries take precedence.
+
+    Only the images of Glance get the token.
+    """
+    known = {}
+    for image in images:
+        entry = {key: image[key] for key in _KNOWN_OPTIONS if key in image}
+        known.update(dict.fromkeys(names_of(image), {**entry, "token": token} if token and "id" in image else entry))
+    return {**known, **catalog}
+
+
+def names_of(image: Entry) -> set[str]:
+    """Return the names that select an image of kvm_image_info."""
+    return {image["name"], *([GLANCE + image["id"]] if "id" in image else [])}
 
 
 def resolve_images(templates: Sequence[Entry], catalog: Catalog, pool: str) -> list[dict[str, Any]]:
@@ -99,6 +113,11 @@ def _resolve_image(entry: Entry, catalog: Catalog, pool: str) -> dict[str, Any]:
 
 
 def _not_found(image: str, catalog: Catalog) -> str:
+    if image.startswith(GLANCE):
+        return (
+            f"image '{image}' is not an active disk image in Glance, or several projects use this name; set "
+            f"kvm_glance_url, and use {GLANCE}NAME or {GLANCE}ID."
+        )
     matches = get_close_matches(image, list(catalog), n=3)
     advice = f"use a similar image ({', '.join(matches)}), or " if matches else ""
     return (

@@ -9,7 +9,8 @@ from collections.abc import Sequence
 from fnmatch import fnmatchcase
 from typing import Any
 
-from .._catalog.images import resolve_images, with_osinfo
+from ...module_utils._storage.image.glance import PREFIX as GLANCE
+from .._catalog.images import names_of, resolve_images, with_osinfo
 from .._storage.pools import storage_layout
 from .loop_results import SKIPPED, as_loop
 from .picture import Cluster, Facts, Host, words_of
@@ -36,13 +37,12 @@ def read(host: Reader) -> dict[str, Any]:
     """Find the pool of each selected template, and plan them. Without changes, this is also the result of the role."""
     settings, catalog, words = host.settings, host.values["catalog"], words_of(host.settings["only"]) or ["all"]
     selected = {n: entry for n, entry in enumerate(settings["templates"]) if any(_selects(w, entry) for w in words)}
-    unknown = {entry["image"] for entry in selected.values() if "image" in entry} - catalog.keys()
-    images = (
-        [image for image in host.require("kvm_image_info")["images"] if image["name"] in unknown] if unknown else []
-    )
+    wanted = (entry for entry in selected.values() if entry.get("image") and entry.get("state") != "absent")
+    images = _known_images(host, {str(entry["image"]) for entry in wanted} - catalog.keys())
+    catalog = with_osinfo(catalog, images, settings["glance_token"])
     layout = storage_layout(settings["pools"])
     pool, shared = layout["roles"].get("templates", "default"), [entry["name"] for entry in layout["shared"]]
-    templates = dict(zip(selected, resolve_images(list(selected.values()), with_osinfo(catalog, images), pool)))
+    templates = dict(zip(selected, resolve_images(list(selected.values()), catalog, pool)))
     facts: dict[str, Any] = {
         "options": {"pool": pool, "images": images},
         "all": list(templates),
@@ -57,6 +57,18 @@ def read(host: Reader) -> dict[str, Any]:
     variables = _results(SKIPPED, result) if is_copy else _results(result, SKIPPED)
     is_done = not result.get("changed") and not result.get("failed")
     return {**facts, "done": own if is_done else [], "variables": variables}
+
+
+def _known_images(host: Reader, names: set[str]) -> list[Facts]:
+    """Return the images with these names from Glance and from the osinfo-db of a host, without secrets."""
+    settings, images = host.settings, []
+    if settings["glance_url"] and any(name.startswith(GLANCE) for name in names):
+        glance = {"url": settings["glance_url"], "token": settings["glance_token"]}
+        images += host.require("kvm_image_info", glance=glance)["images"]
+    if not all(name.startswith(GLANCE) for name in names):
+        result = host.require("kvm_image_info")
+        images += [*result["images"], *result["installers"]]
+    return [image for image in images if names & names_of(image)]
 
 
 def publish(host: Reader) -> dict[str, Any]:

@@ -4,6 +4,8 @@ template_library_templates: []
 template_library_only: []
 template_library_pools: []
 template_library_catalog: []
+template_library_glance_url: ""
+template_library_glance_token: ""
 template_library_peer_uris: {}
 template_library_trash_days: 3
 template_library_hosts: "{{ ansible_play_hosts_all }}"

@@ -41,6 +41,19 @@ argument_specs:
         type: list
         elements: path
         default: []
+      template_library_glance_url:
+        description:
+          - Endpoint of OpenStack Glance, for templates whose C(image) is V(glance:NAME) or V(glance:ID).
+          - Inventory variable C(kvm_glance_url).
+        type: str
+        default: ""
+      template_library_glance_token:
+        description:
+          - Token for that endpoint.
+          - Inventory variable C(kvm_glance_token).
+        type: str
+        default: ""
+        no_log: true
       template_library_hosts:
         description: Inventory names of all hosts of the cluster. The default is the hosts of the play.
         type: list

@@ -3,7 +3,8 @@
   kvmops.datacenter.kvm_template:
     templates: >-
       {{ __template_library_part.indexes | map('extract', template_library_templates) | list
-         | kvmops.datacenter.resolve_images(__template_library_catalog, __template_library_part.pool, __template_library_part.images)
+         | kvmops.datacenter.resolve_images(__template_library_catalog, __template_library_part.pool, __template_library_part.images,
+                                            token=template_library_glance_token)
          | map('combine', {'peers': __template_library_part.peers}, list_merge='prepend') }}
     # Omitted for a cluster of one host, because hosts outside of the cluster could share its storage.
     other_hosts: "{{ __template_library_part.other_hosts or omit }}"

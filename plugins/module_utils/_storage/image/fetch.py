@@ -22,20 +22,29 @@ from .scratch_space import ScratchSpace, require_space
 _CHUNK = 1024 * 1024
 # Seconds without data after which a download fails.
 _READ_TIMEOUT = 30
+_TOKEN = "X-Auth-Token"
 
 
 @contextmanager
-def _open(url: str) -> Iterator[Any]:
-    """Open a URL and convert all errors in the block."""
+def _open(url: str, token: str = "") -> Iterator[Any]:
+    """Open a URL and convert all errors in the block. A token of OpenStack does not follow redirects."""
     display_url = public_url(url)
     try:
         with open_url(
-            request_url(url), timeout=_READ_TIMEOUT, http_agent="kvmops.datacenter", decompress=False
+            request_url(url),
+            timeout=_READ_TIMEOUT,
+            http_agent="kvmops.datacenter",
+            decompress=False,
+            headers={_TOKEN: token} if token else None,
+            unredirected_headers=[_TOKEN],
         ) as response:
             yield response
     except HTTPError as error:
+        cure = "check the URL"
+        if token and error.code in (401, 403):
+            cure = "set a token that has not expired, and a URL that does not redirect"
         raise ValidationError(
-            f"The URL {display_url} cannot be downloaded (HTTP {error.code} {error.reason}); check the URL."
+            f"The URL {display_url} cannot be downloaded (HTTP {error.code} {error.reason}); {cure}."
         ) from error
     except URLError as error:
         raise ValidationError(
@@ -51,10 +60,10 @@ def _reason(error: BaseException) -> str:
     return str(getattr(cause, "strerror", None) or cause) or type(cause).__name__
 
 
-def read_url_header(url: str, count: int) -> tuple[bytes, int | None]:
+def read_url_header(url: str, count: int, token: str = "") -> tuple[bytes, int | None]:
     """Return the first bytes of a URL, and its size in bytes, or None if the server does not send it."""
     header = b""
-    with _open(url) as response:
+    with _open(url, token) as response:
         for chunk in _chunks(response, url, _READ_TIMEOUT):
             header += chunk
             if len(header) >= count:
@@ -89,7 +98,7 @@ def download(origin: ImageRef, target: str, scratch: ScratchSpace, timeout: floa
     hashes = {algorithm: hashlib.new(algorithm) for algorithm in origin.algorithms}
 
     def blocks() -> Iterator[bytes]:
-        with _open(origin.location) as response:
+        with _open(origin.location, origin.token) as response:
             size, received = _content_length(response), 0
             require_space(scratch.path, size or 0)
             for block in _chunks(response, origin.location, timeout):

@@ -109,7 +109,7 @@ def _is_answered_by_checksum(origin: ImageRef, known_digests: Mapping[str, str] 
 
 
 def _inspect_url(origin: ImageRef) -> ImageInfo:
-    return _inspect_header(origin, *read_url_header(origin.location, HEADER_BYTES))
+    return _inspect_header(origin, *read_url_header(origin.location, HEADER_BYTES, origin.token))
 
 
 def _inspect_header(origin: ImageRef, header: bytes, size: int | None) -> ImageInfo:

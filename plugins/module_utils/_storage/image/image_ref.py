@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from dataclasses import replace
+from dataclasses import field, replace
 from typing import Any
 from urllib.parse import quote, urlsplit, urlunsplit
 
@@ -46,6 +46,16 @@ def request_url(url: str) -> str:
     parts = urlsplit(url)
     path, query = (quote(re.sub("%(?![0-9A-Fa-f]{2})", "%25", part), "%/:?[]@!$&'()*+,;=") for part in parts[2:4])
     return urlunsplit((parts.scheme, parts.netloc, path, query, ""))
+
+
+def checked_token(token: str | None) -> str:
+    """Return a token for a header, or "". Raise ValidationError, because the error of Python would show it."""
+    text = (token or "").strip()
+    if not re.fullmatch("[!-~]*", text):
+        raise ValidationError(
+            "token has spaces or other invalid characters; set the output of 'openstack token issue'."
+        )
+    return text
 
 
 @dataclass(frozen=True)
@@ -97,7 +107,7 @@ class ImageRef:
 
     `source_type` is the option that names it (src, path, url) and `location` the value of that option. `file` is the
     path on this machine, None if the image is not here. `size` and `capacity` (bytes), `format` and `sha256` are set
-    once the image was inspected. `checksums` is the list that contains the checksum.
+    once the image was inspected. `checksums` is the list that contains the checksum, and `token` is for the URL.
     """
 
     source_type: str
@@ -109,6 +119,7 @@ class ImageRef:
     sha256: str | None = None
     capacity: int = 0
     checksums: ChecksumList | None = None
+    token: str = field(default="", repr=False)
 
     @property
     def display_name(self) -> str:
@@ -193,7 +204,7 @@ class ImageRef:
                 f"checksum lists are only supported with url; set checksum to the digest of {source_types[0]}."
             )
         origin = cls._from_option(source_types[0], str(params[source_types[0]]), checksum, params.get("_local") or {})
-        return replace(origin, checksums=checksums)
+        return replace(origin, checksums=checksums, token=checked_token(params.get("token")))
 
     @classmethod
     def _from_option(

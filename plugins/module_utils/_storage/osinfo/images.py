@@ -1,10 +1,11 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Disk images of operating systems that their vendors publish, from the database of libosinfo."""
+"""Disk images and network installers that vendors of operating systems publish, from the database of libosinfo."""
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from ..._core.dataclass import dataclass
@@ -12,6 +13,9 @@ from .database import items, systems_by_id
 
 # Supported formats, the preferred one first.
 _FORMATS = ("qcow2", "raw")
+# libosinfo has no property for network installers, and the names of its variants differ. Ubuntu only has its installer
+# for servers.
+_INSTALLER = re.compile(r"https?://.*/[^/]*(netinst|-NET-|-boot\.iso|-bootonly|-live-server-)[^/]*")
 
 
 @dataclass(frozen=True)
@@ -47,3 +51,18 @@ def _best_image(system: Any, arch: str) -> OsImage | None:
 
 def _suitability(image: OsImage) -> tuple[bool, int, str]:
     return not image.cloud_init, _FORMATS.index(image.format), image.url
+
+
+def os_installers(arch: str) -> list[OsImage]:
+    """Return one network installer for each OS that has any for an architecture, sorted by the short ID of the OS.
+
+    Those for servers are preferred. Raise KvmError if libosinfo is not installed.
+    """
+    installers = []
+    for system in {system.get_id(): system for system in systems_by_id().values()}.values():
+        media = (medium for medium in items(system.get_media_list()) if medium.get_architecture() == arch)
+        urls = [url for url in (medium.get_url() or "" for medium in media) if _INSTALLER.fullmatch(url)]
+        if urls := [url for url in urls if url.endswith(".iso")]:
+            best = min(urls, key=lambda url: ("server" not in url.lower(), len(url), url))
+            installers.append(OsImage(system.get_short_id(), system.get_name(), best, "iso", False))
+    return sorted(installers, key=lambda image: image.os)

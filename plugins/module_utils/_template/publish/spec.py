@@ -37,6 +37,7 @@ def template_options() -> dict[str, Any]:
         "src": {"type": "path"},
         "path": {"type": "path"},
         "url": {"type": "str"},
+        "token": {"type": "str", "no_log": True},
         "checksum": {"type": "str"},
         # The path of a keyring is not a secret.
         "checksum_keyring": {"type": "path", "no_log": False},
