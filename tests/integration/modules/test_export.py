@@ -20,6 +20,7 @@ from tests.integration.support.vms import plan
 __all__ = ["exported", "marked", "saved", "secret"]
 
 NICS = [{"network": "default", "mac": "52:54:00:0e:00:01"}]
+INSTALL = "apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends virt-v2v"
 
 
 def test_life_cycle(exported):
@@ -79,7 +80,7 @@ def test_template(exported, export_format):
 
 @pytest.mark.parametrize("export_format", ["vmware", "ovirt"])
 def test_virt_v2v_reads_the_ova(exported, export_format):
-    exported.sh("sh", "-c", "command -v virt-v2v || apt-get install -qy --no-install-recommends virt-v2v nbdkit")
+    exported.sh("sh", "-c", f"command -v virt-v2v || {{ {INSTALL}; }}")
     cpu = {"topology": {"sockets": 2, "cores": 2, "threads": 1}}
     exported.create(state="stopped", vcpus=4, cpu=cpu, memory="128MiB", firmware="efi", nics=NICS)
     path = exported.export(format=export_format)["path"]

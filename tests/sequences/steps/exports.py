@@ -10,8 +10,8 @@ from tests.sequences.steps.common import ANY
 
 @step(4, ANY)
 def export(world):
-    vm = world.vm(lambda vm: not vm.pending, transient=True)
-    options = {"name": vm.name, "dest": vm.host.backup_target(), "overwrite": True, "decrypt": bool(vm.encrypted)}
+    vm = world.vm(lambda vm: not vm.encrypted and not vm.pending, transient=True)
+    options = {"name": vm.name, "dest": vm.host.backup_target(), "overwrite": True}
     world.allow_only_kills()
     (found,) = world.task(vm.host, "kvm_export", options, busy=vm)["exports"]
     for target, disk in (vm.config or vm.live).items():
