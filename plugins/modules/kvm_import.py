@@ -29,9 +29,11 @@ options:
     description: Name of the new VM. Defaults to the name in the source.
     type: str
   format:
-    description: Format of a file in O(src). V(auto) recognizes an OVA by its content, and other files by their names.
+    description:
+      - Format of a file in O(src). V(auto) recognizes an OVA by its content, and other files by their names.
+      - V(qcow2) is the directory that M(kvmops.datacenter.kvm_export) writes in this format.
     type: str
-    choices: [auto, ova, vmx, proxmox]
+    choices: [auto, ova, vmx, proxmox, qcow2]
     default: auto
   networks:
     description:

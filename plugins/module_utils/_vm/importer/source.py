@@ -16,6 +16,7 @@ from ..._storage.image.formats import COMPRESSED_FORMATS, OVA, image_format
 from ..._storage.image.image import HEADER_BYTES
 from .files import Files, Folder, Part, Tar, readable
 from .model import ForeignVm
+from .native import read_native
 from .ovf import read_ovf
 from .proxmox import read_proxmox
 from .spec import ImportSpec
@@ -34,6 +35,7 @@ READERS = {
     "ova": Reader(".ovf", lambda files, name, _spec: read_ovf(files, name)),
     "vmx": Reader(".vmx", lambda files, name, _spec: read_vmx(files, name)),
     "proxmox": Reader(".conf", lambda files, name, spec: read_proxmox(files, name, spec.storages)),
+    "qcow2": Reader("export.json", lambda files, name, _spec: read_native(files, name)),
 }
 
 

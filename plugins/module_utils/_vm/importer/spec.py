@@ -18,7 +18,7 @@ from ..._core.text import check_xml_text
 from ..._xml.domain.argument_spec import vm_arguments
 from ..lifecycle.spec import check_vm_name, check_wait
 
-FORMATS = ("ova", "vmx", "proxmox")
+FORMATS = ("ova", "vmx", "proxmox", "qcow2")
 _SCHEMES = ("vpx", "esx", "ssh")
 _URL = re.compile(r"([A-Za-z][A-Za-z0-9+.-]*)://")
 _PASSWORD = re.compile(r"[^/]*://[^/:]*:([^/]*)@")
