@@ -8,6 +8,15 @@ __awx_job_templates:
     description: Write an inventory for what the hosts have. Turn on "Show changes" to see the files, which AWX does not keep.
     survey:
       kvm_adopt_dest: { question_name: Directory on the control node, type: text }
+  approve:
+    description: Approve or reject hosts that have registered. Without answers, list them. Commit the inventory file that the job shows, and run it again.
+    survey:
+      kvm_approve_fingerprints: { question_name: Fingerprints to approve (separated by commas), type: text }
+      kvm_approve_reject: { question_name: Fingerprints or IDs to reject (separated by commas), type: text }
+      kvm_approve_name: { question_name: Another name for the host, type: text }
+      kvm_approve_address: { question_name: Another address for the host, type: text }
+      kvm_approve_group: { question_name: Group of its cluster, type: text }
+      kvm_approve_onboard: { question_name: Onboard it (once it is in the inventory), type: multiplechoice, choices: ["false", "true"] }
   assign:
     description: Give VMs of desktop pools to users. Without answers, refill the pools.
     survey:
@@ -77,6 +86,12 @@ __awx_job_templates:
       kvm_import_identity: { question_name: MAC addresses and UUID, type: multiplechoice, choices: [keep, new] }
       kvm_import_guest: { question_name: Name in vCenter or ESXi, type: text }
       kvm_import_password: { question_name: Password for the URL, type: password }
+  invite:
+    description: Create a token with which one new host registers. Whoever can read the output of the job can use it.
+    survey:
+      kvm_invite_valid_for: { question_name: Seconds until the invitation expires, type: integer, min: 1, max: 2592000 }
+      kvm_invite_list: { question_name: Only list the invitations, type: multiplechoice, choices: ["false", "true"] }
+      kvm_invite_revoke: { question_name: "Revoke these IDs (separated by commas), or all", type: text }
   migrate:
     description: Migrate VMs to other hosts.
     survey:

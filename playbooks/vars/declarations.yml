@@ -18,6 +18,60 @@ onboarding:
     type: bool
     default: false
 
+registration:
+  kvm_invite_valid_for:
+    description: Seconds until an invitation expires, at most 30 days.
+    type: int
+    default: 10800
+  kvm_invite_dest:
+    description: Directory on the control node for the texts of an invitation. If it is set, the output has no token.
+    type: str
+  kvm_invite_address:
+    description: Name or address at which the new host reaches the receiver. The default is the one that Ansible uses.
+    type: str
+  kvm_invite_port:
+    description: SSH port of the receiver for the new host. The default is the one that Ansible uses.
+    type: int
+  kvm_invite_user:
+    description: Account for Ansible on the new host. The default is that of the first host of `kvm_hosts`.
+    type: str
+  kvm_invite_authorized_keys:
+    description: Public SSH keys that can log in to this account. The default is the keys of the control node.
+    type: list
+    elements: str
+  kvm_invite_list:
+    description: List the invitations, and create none.
+    type: bool
+    default: false
+  kvm_invite_revoke:
+    description: IDs of the invitations to revoke, or `all` for the unused ones.
+    type: list
+    elements: str
+  kvm_approve_fingerprints:
+    description: Fingerprints of the hosts to approve.
+    type: list
+    elements: str
+  kvm_approve_reject:
+    description: Fingerprints or IDs of the requests to reject.
+    type: list
+    elements: str
+  kvm_approve_name:
+    description: Inventory name of the approved host. The default is its host name.
+    type: str
+  kvm_approve_address:
+    description: Name or address at which Ansible reaches the approved host. The default is the source of its request.
+    type: str
+  kvm_approve_group:
+    description: Group of the approved hosts. It is required if the inventory has several clusters.
+    type: str
+  kvm_approve_dest:
+    description: Directory for their inventory files. The default is the first inventory source that is a directory.
+    type: str
+  kvm_approve_onboard:
+    description: Also onboard the clusters of the approved hosts.
+    type: bool
+    default: false
+
 high_availability:
   kvm_ha:
     description: Join the hosts of the group `kvm_cluster` into a [cluster](ha-cluster.md). This needs `kvm_lock_pool`.

@@ -57,6 +57,7 @@ ALLOWED: dict[str, set[str]] = {
         "plugin_utils/_atomic_download.py:commit os.replace",
         "plugin_utils/_report/files.py:_write write_bytes",
         "plugin_utils/_bundle.py:write_archive open",
+        "plugin_utils/_registration/files.py:append_line open",
     },
     "the name of a VM": {"module_utils/_vm/lifecycle/rename_changes.py:apply rename"},
     "configuration of the host": {
@@ -65,6 +66,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_system/files.py:apply os.unlink",
     },
     "temporary files of Ansible on the control node": {
+        "action/_registration.py:_phase_read write_text",
         "action/_support_bundle.py:_collect write_text",
         "plugin_utils/_drift/record.py:forget unlink",
         "plugin_utils/_summary.py:begin unlink",
