@@ -173,7 +173,7 @@ class _Server:
 
     def __init__(self, host: str) -> None:
         copy = "d=$(mktemp -d) && tar -x -C $d && echo $d"
-        copied = subprocess.run([SSH, host, "--", copy], input=_archive(), capture_output=True, check=True)
+        copied = subprocess.run([SSH, host, "--", copy], input=module_archive(), capture_output=True, check=True)
         directory = copied.stdout.decode().strip()
         command = [SSH, host, "--", f"python3 {directory}/module_server.py; rm -r {directory}"]
         # ssh would make the error output of this process non-blocking, which Ansible rejects.
@@ -221,7 +221,7 @@ class _Server:
 
 
 @cache
-def _archive() -> bytes:
+def module_archive() -> bytes:
     """Return an archive with the server, the modules, and the parts of Ansible that they import."""
     core = Path(ansible.__file__).parent
     sources = {
