@@ -145,8 +145,9 @@ ALLOWED: dict[str, set[str]] = {
     "backups, which no VM uses, and the markers, bitmaps, and scratch files for them": {
         "module_utils/_libvirt/backup_runs.py:forget_checkpoints delete",
         "module_utils/_storage/usage/bitmaps.py:_change qemu-img bitmap",
-        "module_utils/_vm/backup/create.py:_create_image qemu-img create",
+        "module_utils/_vm/backup/disk_image.py:_create qemu-img create",
         "module_utils/_vm/backup/create.py:remove_abandoned unlink",
+        "module_utils/_vm/backup/image_writer.py:_write os.ftruncate",
         "module_utils/_vm/backup/job.py:begin backupBegin",
         "module_utils/_vm/backup/job.py:remove_job os.truncate",
         "module_utils/_vm/backup/job.py:remove_job unlink",

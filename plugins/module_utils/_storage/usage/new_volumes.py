@@ -17,6 +17,9 @@ from ..._xml.xml import parse_xml
 from .state import find_volume
 from .trash_changes import make_room
 
+# Precedes a program that must not outlive a killed run: its open files and locks would block VMs and the next run.
+ENDS_WITH_RUN = ("setpriv", "--pdeathsig", "KILL")
+
 
 def create_volume(host: Hypervisor, pool: str, xml: str, flags: int = 0, source: Any = None) -> Any:
     """Create a volume, or a copy of `source` (virStorageVolCreateXML, virStorageVolCreateXMLFrom).

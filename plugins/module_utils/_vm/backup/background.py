@@ -14,9 +14,8 @@ from contextlib import contextmanager, suppress
 
 from ..._core.hypervisor import Hypervisor
 from ..._storage.usage.layered_image import path_to
+from ..._storage.usage.new_volumes import ENDS_WITH_RUN
 
-# A program that outlives a killed run would keep its files open.
-ENDS_WITH_RUN = ("setpriv", "--pdeathsig", "KILL")
 # The first line of the output is the ID of the process.
 _REDIRECTED = ("sh", "-c", 'exec >>"$0" 2>&1 </dev/null; echo $$; exec "$@"')
 

@@ -15,12 +15,11 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from dataclasses import field
 from datetime import datetime, timedelta, timezone
 from hashlib import sha256
-from typing import Any, BinaryIO
+from typing import Any
 
 from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
@@ -32,25 +31,23 @@ from ..._core.text import printable
 from ..._libvirt.backup_runs import MARKERS, PREFIX, marker_of
 from ..._libvirt.record_store import domain_with
 from ..._storage.usage.bitmaps import QCOW2_DISKS, bitmaps_of
-from ..._storage.usage.layered_image import Layer, image_name, key_arguments, key_id, path_to
+from ..._storage.usage.layered_image import image_name, key_arguments
 from ..._xml.xml import parse_xml
 from ..clone.source import frozen_if_possible
 from ..lifecycle.state import require_domain
 from ..snapshot.freeze import FrozenTime, is_frozen
-from .background import ENDS_WITH_RUN
 from .definition import saved_definition, saved_payloads, saved_state
+from .disk_image import DiskImage
 from .guard import DONE, FREEZING, WORKING, guarded
 from .job import BackupJob, remove_job, scratch_files
-from .manifest import CRASH, FROZEN, ID_TIME, STOPPED, TIME, File, Manifest, SavedDisk, Tracking
+from .manifest import CRASH, FROZEN, ID_TIME, STOPPED, TIME, Manifest, SavedDisk, Tracking
 from .progress import Meter
 from .sources import Choice, VmSources, choose
 from .spec import BackupSpec
-from .store import History, backing_name, checksum
+from .store import History
 from .store_changes import NewBackup, locked_file, remove_partial, try_lock, writing
-from .transfer import CLUSTER, Export, copy, served
+from .transfer import Export, served
 
-# qemu-nbd does not wait for the storage. Its file is synchronized while the checksum is computed.
-_WRITING = ("--cache=unsafe", "--discard=unmap", "--detect-zeroes=unmap")
 _CHANGED = "it was started, moved, or changed during its backup; run the task again"
 
 
@@ -188,12 +185,13 @@ class _Run:
             new.add(name, content)
         with ExitStack() as stack:
             files = [stack.enter_context(new.create(f"{choice.source.target}.qcow2")) for choice in self._choices]
-            disks = [self._copy(choice, file, before) for choice, file in zip(self._choices, files)]
+            images = [DiskImage(host, self._spec.target, choice, file) for choice, file in zip(self._choices, files)]
+            disks = [self._copy(choice, image, before) for choice, image in zip(self._choices, images)]
             self._check_closed(before)
             if self._job:
                 self._job.check_running()
-            for disk, file in zip(disks, files):
-                new.files[disk.file] = self._store(disk, file)
+            for disk, image in zip(disks, images):
+                new.files[disk.file] = image.finish(self._report, history.vm)
         origin = (history.vm, history.uuid, host.connection.getHostname(), vm.state.autostart, consistency)
         tags = [printable(tag) for tag in vm.state.record.get("tags", ()) if tag]
         labels = (tags, printable(vm.state.fleet or ""), printable(vm.state.record.get("project") or ""))
@@ -239,13 +237,11 @@ class _Run:
         if self._closed_state() != before:
             raise KvmError(_CHANGED)
 
-    def _copy(self, choice: Choice, file: BinaryIO, before: Any) -> SavedDisk:
-        disk, layers = choice.source, [Layer(path_to(file.fileno()), "qcow2", choice.source.secret)]
-        label = f"the target {self._spec.target} cannot be written; check that it is mounted and not full"
-        with self._export(choice) as source, key_arguments(self._host, layers) as keys:
+    def _copy(self, choice: Choice, image: DiskImage, before: Any) -> SavedDisk:
+        disk = choice.source
+        with self._export(choice) as source:
             if choice.parent and source.size != disk.capacity:
                 raise KvmError(f"disk {disk.name} was resized during this run; run the task again")
-            self._create_image(choice, layers[0].path, source.size, keys, label)
             meter = Meter(self._report, f"{self._history.vm}: disk {disk.name}", source.size, self._spec.bandwidth)
 
             def progress(position: int, transferred: int) -> None:
@@ -253,8 +249,8 @@ class _Run:
                 if time.monotonic() >= self._next_check:
                     self._check_closed(before)
 
-            with served(self._host, label, [*keys, *_WRITING, image_name(layers, False)]) as sink:
-                return choice.saved(source.size, copy(source, sink, progress), self._tracking.get(disk.target))
+            image.write(source, progress)
+            return choice.saved(source.size, source.bytes_read, self._tracking.get(disk.target))
 
     @contextmanager
     def _export(self, choice: Choice) -> Iterator[Export]:
@@ -268,22 +264,3 @@ class _Run:
                 self._host, f"disk {disk.name} cannot be read; check its images", arguments, choice.bitmap
             ) as export:
                 yield export
-
-    def _create_image(self, choice: Choice, path: str, size: int, keys: Sequence[str], label: str) -> None:
-        options, secret = f"compat=1.1,cluster_size={CLUSTER}", choice.source.secret
-        options += f",encrypt.format=luks,encrypt.key-secret={key_id(secret)}" if secret else ""
-        parent = choice.parent and backing_name(choice.parent.backup, f"{choice.source.target}.qcow2")
-        arguments = [*keys, "-o", options, *(["-u", "-b", parent, "-F", "qcow2"] if parent else [])]
-        code, _output, error = self._host.run_unchecked(
-            [*ENDS_WITH_RUN, "qemu-img", "create", "-f", "qcow2", *arguments, path, str(size)]
-        )
-        if code:
-            raise KvmError(f"{label} ({' '.join(error.split())})")
-
-    def _store(self, disk: SavedDisk, file: BinaryIO) -> File:
-        meter = Meter(self._report, f"{self._history.vm}: checksum of {disk.name}", os.fstat(file.fileno()).st_size)
-        with ThreadPoolExecutor(1) as executor:
-            synchronized = executor.submit(os.fsync, file.fileno())
-            found = checksum(file, meter.advance)
-            synchronized.result()
-        return found

@@ -25,12 +25,16 @@ from .background import Program, in_background
 
 # Of the images in backups. Only whole clusters are written, because their backing files are not open.
 CLUSTER = 64 * KIB
-_REQUEST, _WINDOW, _DEPTH = MIB, GIB, 4
+REQUEST, _WINDOW, _DEPTH = MIB, GIB, 4
 _ALLOCATION, _ZERO, _DIRTY = "base:allocation", 2, 1
 _STALL_SECONDS = 600
 
 # The start and the end in bytes.
 Span = tuple[int, int]
+# Also whether it has data. Otherwise, it is zero.
+Part = tuple[int, int, bool]
+# Gets the position and the bytes that were read so far. It can wait, or raise an error.
+Progress = Callable[[int, int], None]
 
 
 def libnbd() -> Any:
@@ -42,7 +46,7 @@ class Export:
     """A connection to an NBD export. `label` begins its errors. With `bitmap`, it also reports the changed blocks."""
 
     def __init__(self, label: str, socket: str, name: str = "", bitmap: str = "") -> None:
-        self._label, self.handle = label, libnbd().NBD()
+        self._label, self.handle, self.bytes_read = label, libnbd().NBD(), 0
         self._changes = f"qemu:dirty-bitmap:{bitmap}" if bitmap else ""
         self._contexts = list(filter(None, (_ALLOCATION, self._changes)))
         with self.errors():
@@ -69,13 +73,18 @@ class Export:
                 if not self.handle.poll(_STALL_SECONDS * 1000):
                     raise KvmError(f"{self._label} (no answer within {_STALL_SECONDS} s)")
 
-    def blocks(self) -> Iterator[tuple[int, int, bool]]:
-        """Yield the start and the end of each part that is copied, and whether it has data. The others are zero."""
-        start = 0
+    def blocks(self) -> Iterator[Part]:
+        """Yield the parts that are copied, in ascending order. They do not overlap."""
+        start = done = 0
         while start < self.size:
             found = self._status(start, min(_WINDOW, self.size - start))
             end = min(self.size, *(start + sum(entries[::2]) for entries in found.values()))
-            yield from parts_to_copy(start, end, self.size, found[_ALLOCATION], found.get(self._changes))
+            for low, high, has_data in parts_to_copy(
+                start, end, self.size, found[_ALLOCATION], found.get(self._changes)
+            ):
+                if high > done:
+                    yield max(low, done), high, has_data
+                    done = high
             start = end
 
     def _status(self, start: int, length: int) -> dict[str, Sequence[int]]:
@@ -95,7 +104,7 @@ class Export:
 
 def parts_to_copy(
     start: int, end: int, size: int, allocation: Sequence[int], changes: Sequence[int] | None
-) -> Iterator[tuple[int, int, bool]]:
+) -> Iterator[Part]:
     """Yield the parts between `start` and `end`, as `Export.blocks` does, rounded to clusters of a disk with `size`.
 
     A cluster that `start` or `end` divides always counts as data if it is copied, because the rest of it is unknown.
@@ -167,41 +176,42 @@ def _connect(label: str, socket: str, bitmap: str, server: Program) -> Export | 
     return None
 
 
-def copy(source: Export, sink: Export, progress: Callable[[int, int], None]) -> int:
-    """Copy the blocks of an export, and return the bytes that were read.
+def read(source: Export, parts: Iterable[Part], progress: Progress) -> Iterator[tuple[int, int, Any]]:
+    """Yield the offset, the length, and a buffer of libnbd for each piece of the parts. Zero parts have no buffer."""
+    pending: deque[tuple[int, int, Any, int]] = deque()
 
-    `progress` gets the position and the bytes that were read so far. It can wait, or raise an error.
-    """
-    reads: deque[tuple[int, int, Any]] = deque()
-    writes: deque[tuple[int, Any]] = deque()
-    spare: list[Any] = []
-    total = 0
-
-    def drain(limit: int) -> None:
-        while len(reads) > limit:
-            cookie, offset, buffer = reads.popleft()
+    def drain(limit: int) -> Iterator[tuple[int, int, Any]]:
+        while len(pending) > limit:
+            offset, length, buffer, cookie = pending.popleft()
             source.wait(cookie)
-            with sink.errors():
-                writes.append((sink.handle.aio_pwrite(buffer, offset), buffer))
-        while len(writes) > limit:
-            cookie, buffer = writes.popleft()
-            sink.wait(cookie)
-            spare.extend([buffer] if buffer.size() == _REQUEST else [])
+            yield offset, length, buffer
 
-    for start, end, has_data in source.blocks():
+    for start, end, has_data in parts:
         if not has_data:
-            drain(0)
-            with sink.errors():
-                sink.wait(sink.handle.aio_zero(end - start, start))
-        for offset in range(start, end, _REQUEST) if has_data else ():
-            length = min(_REQUEST, end - offset)
-            buffer = spare.pop() if spare and length == _REQUEST else libnbd().Buffer(length)
+            yield start, end - start, None
+        for offset in range(start, end, REQUEST) if has_data else ():
+            length = min(REQUEST, end - offset)
+            buffer = libnbd().Buffer(length)
             with source.errors():
-                reads.append((source.handle.aio_pread(buffer, offset), offset, buffer))
-            total += length
-            drain(_DEPTH)
-            progress(offset + length, total)
-    drain(0)
+                pending.append((offset, length, buffer, source.handle.aio_pread(buffer, offset)))
+            source.bytes_read += length
+            yield from drain(_DEPTH)
+            progress(offset + length, source.bytes_read)
+    yield from drain(0)
+
+
+def copy(source: Export, sink: Export, progress: Progress) -> None:
+    """Copy the blocks of an export to another one."""
+    pending: deque[int] = deque()
+    buffers: deque[Any] = deque(maxlen=_DEPTH + 1)  # Old versions of libnbd do not keep them alive.
+    for offset, length, buffer in read(source, source.blocks(), progress):
+        buffers.append(buffer)
+        with sink.errors():
+            handle = sink.handle
+            pending.append(handle.aio_zero(length, offset) if buffer is None else handle.aio_pwrite(buffer, offset))
+        if len(pending) > _DEPTH:
+            sink.wait(pending.popleft())
+    for cookie in pending:
+        sink.wait(cookie)
     with sink.errors():
         sink.wait(sink.handle.aio_flush())
-    return total

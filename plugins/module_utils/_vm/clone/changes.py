@@ -22,7 +22,7 @@ from ..._libvirt.domain_status import status_of
 from ..._storage.usage.backing_chains import complete_chains
 from ..._storage.usage.changes import CreateVolume, ResizeVolume, require_volume
 from ..._storage.usage.image_names import mount_of, read_mounts
-from ..._storage.usage.new_volumes import back_up_into, convert_into
+from ..._storage.usage.new_volumes import ENDS_WITH_RUN, back_up_into, convert_into
 from ..._storage.usage.state import Backing
 from ..._storage.usage.trash_changes import make_room
 from ..._xml.domain.devices.disk import source_at, source_of
@@ -39,8 +39,6 @@ from .source import frozen_if_possible, on_source, snapshot_plan
 _COPY_SECONDS = 7 * 24 * 3600
 # These share blocks, or copy on the server. On others, such as ext4, the copy of the kernel is the slower one.
 _OFFLOADING = ("xfs", "btrfs", "zfs", "ocfs2", "nfs4", "ceph", "cifs")
-# After a kill, the locks of qemu-img would keep the source from starting, and the next run from cleaning up.
-_ENDS_WITH_RUN = ("setpriv", "--pdeathsig", "KILL")
 
 
 @dataclass(frozen=True)
@@ -166,7 +164,7 @@ def _convert(host: Hypervisor, disk: DiskCopy, image: SourceImage, path: str) ->
         offloads = image.format == "qcow2" and mount is not None and mount.type in _OFFLOADING
         options += ["--target-is-zero", *(["-C"] if offloads else [])]
     try:
-        convert_into(host, path, disk.format, image.path, image.format, options, _ENDS_WITH_RUN, cache_mode(path))
+        convert_into(host, path, disk.format, image.path, image.format, options, ENDS_WITH_RUN, cache_mode(path))
     except KvmError as error:
         raise KvmError(
             f"disk {disk.target} was not copied ({str(error).partition(': ')[2].rstrip('.')}); check the free space of "
