@@ -11,9 +11,10 @@ from __future__ import annotations
 import os
 import tempfile
 import time
-from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
+from itertools import islice
 from typing import Any
 
 from ..._core.errors import KvmError
@@ -33,6 +34,8 @@ _STALL_SECONDS = 600
 Span = tuple[int, int]
 # Also whether it has data. Otherwise, it is zero.
 Part = tuple[int, int, bool]
+# The offset, the length, and a buffer of libnbd, or None for zeros.
+Piece = tuple[int, int, Any]
 # Gets the position and the bytes that were read so far. It can wait, or raise an error.
 Progress = Callable[[int, int], None]
 
@@ -66,12 +69,16 @@ class Export:
         except libnbd().Error as error:
             raise KvmError(f"{self._label} ({os.strerror(error.errnum) if error.errnum else error.string})") from error
 
-    def wait(self, cookie: int) -> None:
-        """Wait for the end of a request."""
+    def wait(self, *cookies: int) -> None:
+        """Wait for the end of all requests, also if one of them fails."""
+        deadline = time.monotonic() + _STALL_SECONDS
         with self.errors():
-            while not self.handle.aio_command_completed(cookie):
-                if not self.handle.poll(_STALL_SECONDS * 1000):
+            while self.handle.aio_in_flight():
+                # Old versions of libnbd stop the other threads during this call.
+                if not self.handle.poll(50) and time.monotonic() > deadline:
                     raise KvmError(f"{self._label} (no answer within {_STALL_SECONDS} s)")
+            for cookie in cookies:
+                self.handle.aio_command_completed(cookie)
 
     def blocks(self) -> Iterator[Part]:
         """Yield the parts that are copied, in ascending order. They do not overlap."""
@@ -176,42 +183,42 @@ def _connect(label: str, socket: str, bitmap: str, server: Program) -> Export | 
     return None
 
 
-def read(source: Export, parts: Iterable[Part], progress: Progress) -> Iterator[tuple[int, int, Any]]:
-    """Yield the offset, the length, and a buffer of libnbd for each piece of the parts. Zero parts have no buffer."""
-    pending: deque[tuple[int, int, Any, int]] = deque()
+def read(source: Export, parts: Iterable[Part], progress: Progress) -> Iterator[Piece]:
+    """Yield the pieces of the parts, in their order.
 
-    def drain(limit: int) -> Iterator[tuple[int, int, Any]]:
-        while len(pending) > limit:
-            offset, length, buffer, cookie = pending.popleft()
-            source.wait(cookie)
-            yield offset, length, buffer
+    A thread reads ahead, and always takes the answers to its requests, even if the target hangs or fails. While an
+    answer waits, QEMU cannot end the job or a snapshot, and blocks its guest.
+    """
+    pieces = (
+        (offset, min(REQUEST, end - offset) if has_data else end - start, has_data)
+        for start, end, has_data in parts
+        for offset in (range(start, end, REQUEST) if has_data else [start])
+    )
 
-    for start, end, has_data in parts:
-        if not has_data:
-            yield start, end - start, None
-        for offset in range(start, end, REQUEST) if has_data else ():
-            length = min(REQUEST, end - offset)
-            buffer = libnbd().Buffer(length)
-            with source.errors():
-                pending.append((offset, length, buffer, source.handle.aio_pread(buffer, offset)))
-            source.bytes_read += length
-            yield from drain(_DEPTH)
-            progress(offset + length, source.bytes_read)
-    yield from drain(0)
+    def batch() -> list[Piece]:
+        found = [(at, length, libnbd().Buffer(length) if data else None) for at, length, data in islice(pieces, _DEPTH)]
+        with source.errors():
+            cookies = [
+                source.handle.aio_pread(buffer, offset) for offset, _length, buffer in found if buffer is not None
+            ]
+        source.wait(*cookies)
+        return found
+
+    with ThreadPoolExecutor(1) as executor:
+        following = executor.submit(batch)
+        while found := following.result():
+            following = executor.submit(batch)
+            for offset, length, buffer in found:
+                yield offset, length, buffer
+                source.bytes_read += 0 if buffer is None else length
+                progress(offset + length, source.bytes_read)
 
 
 def copy(source: Export, sink: Export, progress: Progress) -> None:
     """Copy the blocks of an export to another one."""
-    pending: deque[int] = deque()
-    buffers: deque[Any] = deque(maxlen=_DEPTH + 1)  # Old versions of libnbd do not keep them alive.
-    for offset, length, buffer in read(source, source.blocks(), progress):
-        buffers.append(buffer)
-        with sink.errors():
-            handle = sink.handle
-            pending.append(handle.aio_zero(length, offset) if buffer is None else handle.aio_pwrite(buffer, offset))
-        if len(pending) > _DEPTH:
-            sink.wait(pending.popleft())
-    for cookie in pending:
-        sink.wait(cookie)
+    pieces = read(source, source.blocks(), progress)
     with sink.errors():
+        while found := list(islice(pieces, _DEPTH)):
+            zero, write = sink.handle.aio_zero, sink.handle.aio_pwrite
+            sink.wait(*(zero(length, at) if buffer is None else write(buffer, at) for at, length, buffer in found))
         sink.wait(sink.handle.aio_flush())
