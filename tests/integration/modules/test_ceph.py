@@ -1,23 +1,28 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Ceph cluster: an RBD pool, a volume, and a guest that boots from it."""
+"""A Ceph cluster: an RBD pool, a volume, a guest that boots from it, and backups."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import Any
 
+import libvirt
 import pytest
 
+from tests.integration.support.backups import saved
 from tests.integration.support.ceph import USER, Ceph, ceph_cluster
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import TEMPLATE, assert_success
 from tests.integration.support.guests import check_guest_disk
 from tests.integration.support.lab import Lab
+from tests.integration.support.marks import marked
 from tests.integration.support.modules import Modules
 from tests.integration.support.servers import secret
 from tests.integration.support.vms import Vm, plan
+
+__all__ = ["marked", "saved"]
 
 SERVER = "h3"
 PREFIX = "t-ceph-"
@@ -75,3 +80,29 @@ def test_guest_on_rbd_volume(lab: Lab, run_module: Modules, prepared_host: str, 
     (deleted,) = plan(run_volume(state="absent", other_hosts={}))
     assert deleted.endswith(f"(cannot be undone: pool {POOL} has no trash, because it is not a pool of files)")
     assert lab.libvirt(prepared_host).storagePoolLookupByName(POOL).listVolumes() == []
+
+
+def test_backup_and_restore(saved, cluster):
+    url = cluster.url(VOLUME)
+    saved.sh("qemu-img", "create", "-q", "-f", "raw", url, "16M")
+    source = {"protocol": "rbd", "name": f"{cluster.pool}/{VOLUME}", "username": USER, "secret": USAGE}
+    saved.create(disks=[{"source": {**source, "hosts": [{"name": SERVER, "port": 6789}]}}], state="stopped")
+    assert "of a disk in Ceph is private" in saved.error()
+    connection = saved.lab.libvirt(saved.host)
+    private = connection.secretLookupByUsage(libvirt.VIR_SECRET_USAGE_TYPE_CEPH, USAGE)
+    xml = private.XMLDesc().replace("private='yes'", "private='no'")
+    private.undefine()
+    connection.secretDefineXML(xml).setValue(cluster.secret)
+    for number, state in enumerate(("stopped", "paused"), 1):
+        saved.sh("qemu-io", "-f", "raw", "-c", f"write -P {number} 0 {number}M", url)
+        saved.ensure(state=state)
+        result = saved.do()
+        (disk,) = result["vms"][0]["backup"]["disks"]
+        assert (disk["mode"], cluster.key in str(result)) == ("full", False)
+        saved.compare(saved.image_in(saved.ids()[-1]), url)
+
+    copy = saved.other("-copy")
+    saved.do(state="restored", new_name=copy.name, pool=saved.pool, start=False)
+
+    saved.compare(copy.path(), url)
+    assert copy.config.xpath("devices/disk//auth") == []

@@ -203,7 +203,7 @@ class VmSources:
         """Return the backing chain of a disk as libvirt would open it: from the XML, and then from the headers."""
         named = layers_of(node)
         layers = [layer_of(self._host, layer) for layer in named]
-        while named[-1].find("backingStore") is None and len(layers) < _MAX_LAYERS:
+        while named[-1].find("backingStore") is None and not layers[-1].server and len(layers) < _MAX_LAYERS:
             try:
                 link = backing_of(self._host, layers[-1].path, layers[-1].format)
             except OSError as error:
@@ -211,15 +211,19 @@ class VmSources:
             if link is None:
                 break
             layers.append(Layer(link.path, link.format))
-        is_plain = all(layer.path.startswith("/") and layer.format for layer in layers) and len(layers) < _MAX_LAYERS
-        if not is_plain or node.xpath("descendant-or-self::*[@type='network' or self::slices or self::dataStore]"):
-            raise needs_qemu(self.state.name, node, "is not a file or a device of this host")
+        is_known = all(
+            layer.format == "raw" if layer.server else layer.path.startswith("/") and layer.format for layer in layers
+        )
+        special = "descendant-or-self::*[self::source[@protocol!='rbd'] or self::slices or self::dataStore]"
+        if not is_known or len(layers) >= _MAX_LAYERS or node.xpath(special):
+            raise needs_qemu(self.state.name, node, "is no file, device, or raw image in Ceph")
         return layers
 
     def _info(self, name: str, layer: Layer) -> Any:
         opened_as = "luks" if layer.secret and layer.format == "raw" else layer.format
-        command = ["qemu-img", "info", "--force-share", "--output=json", "-f", opened_as, layer.path]
-        code, output, error = self._host.run_unchecked(command)
+        image = [image_name([layer])] if layer.server else ["-f", opened_as, layer.path]
+        with key_arguments(self._host, [layer] if layer.server else []) as keys:
+            code, output, error = self._host.run_unchecked(["qemu-img", "info", *keys, "-U", "--output=json", *image])
         if code:
             raise KvmError(f"disk {name} cannot be read ({' '.join(error.split())}); restore it, or exclude it.")
         return json.loads(output)
