@@ -82,7 +82,7 @@ def test_guest_on_rbd_volume(lab: Lab, run_module: Modules, prepared_host: str, 
     assert lab.libvirt(prepared_host).storagePoolLookupByName(POOL).listVolumes() == []
 
 
-def test_backup_and_restore(saved, cluster):
+def test_backup_and_restore(cluster, saved):
     url = cluster.url(VOLUME)
     saved.sh("qemu-img", "create", "-q", "-f", "raw", url, "16M")
     source = {"protocol": "rbd", "name": f"{cluster.pool}/{VOLUME}", "username": USER, "secret": USAGE}

@@ -107,3 +107,12 @@ def test_domains_that_are_deleted_meanwhile_are_omitted(host: Hypervisor, monkey
     domains: list[Any] = [DeletedDomain()]
     monkeypatch.setattr(host.connection, "listAllDomains", lambda _which: domains)
     assert all_domain_xml(host) == running_domain_xml(host) == []
+
+
+@pytest.mark.parametrize("incomplete", [0, 1])
+def test_domain_that_one_list_omits_is_found(host, monkeypatch, incomplete):
+    """This fakes a check of polkit that fails once."""
+    lists = [[host.connection.createXML(GUEST.format(NIC))]] * 2
+    lists[incomplete] = []
+    monkeypatch.setattr(host.connection, "listAllDomains", lambda _which: lists.pop(0))
+    assert [tree.findtext("name") for tree in running_domain_xml(host)] == ["guest"]
