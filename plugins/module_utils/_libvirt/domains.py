@@ -28,7 +28,6 @@ def iter_domain_xml(host: Hypervisor) -> Iterator[tuple[str, str, bool]]:
 
     Each item is the name of the domain, the XML, and True if it is the live XML of a running domain.
     """
-    listed = host.connection.listAllDomains
     readers: list[tuple[int, Callable[[Any], Iterable[str]]]] = [
         (0, lambda domain: [domain.XMLDesc(0)]),
         (libvirt.VIR_CONNECT_LIST_DOMAINS_ACTIVE, lambda domain: [domain.XMLDesc(libvirt.VIR_DOMAIN_XML_INACTIVE)]),
@@ -38,11 +37,20 @@ def iter_domain_xml(host: Hypervisor) -> Iterator[tuple[str, str, bool]]:
             lambda domain: [snapshot.getXMLDesc(0) for snapshot in domain.listAllSnapshots()],
         ),
     ]
-    active = {domain.UUIDString() for domain in listed(libvirt.VIR_CONNECT_LIST_DOMAINS_ACTIVE)}
+    active = {domain.UUIDString() for domain in _listed(host, libvirt.VIR_CONNECT_LIST_DOMAINS_ACTIVE)}
     for flag, read in readers:
-        for domain in listed(flag):
+        for domain in _listed(host, flag):
             for text in _read_existing(read, domain):
                 yield domain.name(), text, not flag and domain.UUIDString() in active
+
+
+def _listed(host: Hypervisor, flags: int) -> list[Any]:
+    """Return the domains of two lists. With access control, libvirt omits one if polkitd ends during its check.
+
+    If polkitd stays down, the second list fails.
+    """
+    lists = [host.connection.listAllDomains(flags) for _turn in range(2)]
+    return list({domain.name(): domain for found in lists for domain in found}.values())
 
 
 def _read_existing(read: Callable[[Any], Iterable[str]], domain: Any) -> Iterable[str]:
@@ -61,7 +69,7 @@ def running_domain_xml(host: Hypervisor) -> list[Any]:
 
 
 def _parsed_xml(host: Hypervisor, list_flags: int = 0, xml_flags: int = 0) -> list[Any]:
-    texts = [_xml(domain, xml_flags) for domain in host.connection.listAllDomains(list_flags)]
+    texts = [_xml(domain, xml_flags) for domain in _listed(host, list_flags)]
     return [parse_xml(text) for text in texts if text]
 
 
