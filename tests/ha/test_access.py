@@ -116,6 +116,8 @@ def test_rights_follow_migration_and_failover(cluster):
     assert wrong_cells(cluster.lab, host, POOL, NETWORK, [LENA], ha=[LENA]) == []
 
     # h3 has booted with the driver.
+    cluster.shell("h3", "systemctl start sssd")
+    eventually(lambda: "domain users" in cluster.shell("h3", "id lena", check=False))
     cluster.run("h3", "kvm_fleet", vms=[{"name": name, "state": "running"} for name in (ALICE, PAUL)])
     assert wrong_cells(cluster.lab, "h3", POOL, NETWORK, [ALICE, PAUL]) == []
     assert set(cluster.play("site", variables, "--tags=access").changed.values()) == {0}
