@@ -118,6 +118,9 @@ def _warn_of_old_rules(cluster: Cluster, names: Sequence[str]) -> None:
 
 def _unused_words(cluster: Cluster) -> list[str]:
     """Return a note for words that may be misspelled. They are no error, because their VMs may come later."""
+    # Their VMs may be on the hosts that were not read.
+    if cluster.silent or cluster.off:
+        return []
     words = dict.fromkeys(word for grant in read_grants(cluster.settings["grants"]) for word in grant.vms)
     unused = [w for w in words if w not in (OWN, "all") and not any(matches(w, vm, on) for on, vm in cluster.vms())]
     hint = "a word without a prefix such as tag_ or project_ is the name of a VM"

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.access.rules import check_peer_uris, pack, unpack
@@ -54,6 +56,14 @@ def test_vms_of_a_dead_host_keep_their_entries(capsys):
     assert list(refreshed({"h1": [WEB], "h2": []}, policy(WEB, DB), grants=GRANTS[:1])[1]["vms"]) == ["1", "2"]
     assert "on h3: the rights that vic lost are NOT REVOKED" in " ".join(capsys.readouterr().err.split())
     assert list(refreshed({**dict.fromkeys(MEMBERS, ()), "h1": [WEB]}, policy(WEB, DB))[1]["vms"]) == ["1"]
+
+
+@pytest.mark.parametrize(("hosts", "notes"), [(MEMBERS, 1), (["h1", "h2"], 0)])
+def test_word_without_a_vm_gets_a_note_only_if_all_hosts_answer(hosts, notes):
+    facts = {name: {"_access": {"host": {"rules": pack(""), "missing_packages": []}}} for name in hosts}
+    picture = cluster("access_control", dict.fromkeys(hosts, (DB,)), facts=facts, grants=GRANTS)
+    picture = replace(picture, settings_of=lambda _name: {"peer_uri": None})
+    assert sum("matches project_shop" in note for note in access.plan_access(picture).notes) == notes
 
 
 @pytest.mark.parametrize(
