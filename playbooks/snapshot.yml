@@ -14,5 +14,9 @@
     - name: Select the VMs
       ansible.builtin.import_tasks: tasks/snapshot/main.yml
 
+    - name: Update the rights of users, because a snapshot has the owner and the labels of its time
+      ansible.builtin.import_tasks: tasks/access.yml
+      when: kvm_snapshot_state | default('') == 'reverted'
+
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml
