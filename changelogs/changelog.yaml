@@ -52,6 +52,8 @@ releases:
         after the other, and evacuate or retire them.
       - Networks - manage libvirt networks, security groups, bonds, VLANs, Open vSwitch,
         and VXLAN, with rollback.
+      - Other platforms - import VMs from VMware, oVirt, VirtualBox, and Proxmox VE, and
+        export them. Take templates from OpenStack Glance, and installers from osinfo-db.
       - Overview - see what needs attention, capacity, and history as text, JSON, CSV,
         or one HTML page. Sample hosts and VMs for Prometheus, record events, find drift,
         and collect a support bundle. Charts and screenshots need plotly and pillow on
@@ -60,6 +62,8 @@ releases:
         load, switch idle hosts off, and limit projects and owners with quotas.
       - Storage - manage pools of all libvirt types, volumes, and disk locks. Deleted
         VMs and disks stay in a trash for three days.
+      - Users - give people rights on their VMs with polkit, and let them create VMs within
+        quotas through sudo or AWX. New hosts can register themselves for approval.
       - VMs - create them from templates or ISO images, change them while they run,
         replace them in batches, and lend them as desktops. Take snapshots, and migrate
         them live.
