@@ -16,8 +16,9 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
+import yaml
 
-from tests.integration.playbooks.running import play
+from tests.integration.playbooks.running import INVENTORY, play, run_playbook
 from tests.integration.support import self_service
 from tests.integration.support.browser import until
 from tests.integration.support.cleaning import remove_all
@@ -282,11 +283,15 @@ def test_resize_keeps_the_other_disks(lab, send, run_module):
     assert [lab.domain("h2", f"{PREFIX}two").blockInfo(disk)[0] >> 20 for disk in ("vda", "vdb")] == [8, 2]
 
 
-def test_desktop_is_taken_opened_and_returned(lab, send):
-    pool = {**VARIABLES["kvm_vm_pools"][0], "host": "h1", "graphics": [{"type": "vnc"}]}
+def test_desktop_is_taken_opened_and_returned(lab, send, tmp_path):
+    pool = {**VARIABLES["kvm_vm_pools"][0], "graphics": [{"type": "vnc"}]}
     variables = {**VARIABLES, "kvm_vm_pools": [pool]}
     write_inventory(lab, variables)
-    run = play("assign", {"kvm_vm_pools": [pool]})
+    # Only h1 has the template.
+    inventory = yaml.safe_load(INVENTORY.read_text())
+    inventory["kvm_hosts"]["hosts"] = {"h1": None}
+    (tmp_path / "hosts.yml").write_text(yaml.safe_dump(inventory))
+    run = run_playbook("kvmops.datacenter.assign", {"kvm_vm_pools": [pool]}, inventory=tmp_path / "hosts.yml")
     assert run.code == 0, run.output
     assert "is not among yours" in send("t-ann", "take", DESK, code=1)
     assert send("t-cid", "take", DESK) == f"{DESK}-01 is yours.\n"
