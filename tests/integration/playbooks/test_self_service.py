@@ -307,7 +307,7 @@ def test_desktop_is_taken_opened_and_returned(lab, send, tmp_path):
 
 def test_provision_neither_purges_nor_adopts_the_vm_of_a_user(lab, send, run_module):
     send("t-ann", *new("a", "memory=32MiB"))
-    fleet = {"kvm_fleet_name": "t-self", "kvm_purge": True, "kvm_purge_all": True}
+    fleet = {"kvm_fleet_name": "t-self", "kvm_purge": True, "kvm_purge_all": True, "kvm_vm_defaults": {}}
     run = play("provision", {**fleet, "kvm_vms": [{"name": f"{PREFIX}a"}]})
     assert "a user has created it through self_service" in str(run.failures())
     assert play("provision", {**fleet, "kvm_vms": [{"name": f"{PREFIX}a", "owner": "t-ann"}, {"name": OWN}]}).code == 0
