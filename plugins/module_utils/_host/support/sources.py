@@ -56,7 +56,8 @@ DEFINITIONS = (
         documents.settings,
     ),
     Files(
-        f"{_STATE}/*.json {_STATE}/network/configuration.json /etc/kvmops-ha.json /etc/kvmops-console/settings.json",
+        f"{_STATE}/*.json {_STATE}/network/configuration.json /etc/kvmops-ha.json /etc/kvmops-backup.json "
+        "/etc/kvmops-console/settings.json",
         documents.json_document,
     ),
     Files(f"{_STATE}/journal/* {_STATE}/migrated/* /etc/libvirt/hooks/qemu.d/kvmops-maintenance", plain),
