@@ -369,7 +369,7 @@ adopt:
     type: bool
     default: false
 
-import:
+imports:
   kvm_import_src:
     description: 'Playbook `import`: path of the source on the host, or a URL for virt-v2v.'
     type: str

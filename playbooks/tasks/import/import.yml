@@ -3,7 +3,7 @@
   kvmops.datacenter.kvm_import:
     src: "{{ __kvm_options.src }}"
     name: "{{ __kvm_options.name | default(omit) }}"
-    format: "{{ __kvm_options.get('format', omit) }}"
+    format: "{{ kvm_import_format | default(omit, true) }}"
     networks: "{{ __kvm_options.networks }}"
     pool: "{{ __kvm_options.pool | default(omit) }}"
     pools: "{{ __kvm_options.pools }}"
