@@ -407,3 +407,11 @@ def test_interrupted_deletion_in_a_journal_of_format_2_is_completed(marked):
     marked.snapshot("s1", "absent")
 
     assert (marked.files(), marked.read()) == (["root"], 1)
+
+
+def test_revert_warns_about_a_former_owner(marked):
+    marked.ensure(memory="32MiB", nics=[], pool=marked.pool, disks=[{"size": "1MiB"}], owner="ann")
+    marked.snapshot("s")
+    assert "former owner" not in marked.snapshot("s", "reverted")
+    marked.ensure(owner="bob")
+    assert "back to its former owner 'ann'" in marked.snapshot("s", "reverted")
