@@ -30,7 +30,7 @@ from tests.integration.support.updates import update_source
 __all__ = ["importer"]
 
 # These change the hosts permanently, so the tests of onboarding and networks run them.
-TESTED_ELSEWHERE = {"failover_drill", "ha", "network", "onboard", "retire", "site"}
+TESTED_ELSEWHERE = {"approve", "failover_drill", "ha", "invite", "network", "onboard", "retire", "site"}
 NAME = "t-job"
 # Other tests keep objects on the first host.
 FIRST, SECOND = "h2", "h3"
@@ -44,11 +44,13 @@ class Jobs:
 
     inventory: Path
 
-    def run(self, name: str, answers: dict[str, Any], *hosts: str, code: int = 0, **variables: Any) -> Job:
+    def run(
+        self, name: str, answers: dict[str, Any], *hosts: str, code: int = 0, from_awx: Any = None, **variables: Any
+    ) -> Job:
         connection = yaml.safe_load(INVENTORY.read_text())["kvm_hosts"]["vars"]
         group = {"hosts": dict.fromkeys(hosts), "vars": {**connection, **variables}}
         self.inventory.write_text(yaml.safe_dump({"kvm_hosts": group}))
-        job = run_job_template(name, answers, self.inventory)
+        job = run_job_template(name, answers, self.inventory, from_awx)
         assert job.code == code, job.output
         return job
 
@@ -290,3 +292,12 @@ def test_assign(jobs: Jobs, run_module: Modules) -> None:
     pool = {"name": NAME, "size": 1, "stateful": True, **EMPTY}
     jobs.run("assign", {"kvm_assign_pool": NAME, "kvm_assign_users": "alice"}, FIRST, kvm_vm_pools=[pool])
     assert run_module(FIRST, "kvm_vm_info", names=[f"{NAME}-01"])["vms"][0]["owner"] == "alice"
+
+
+def test_self_service(jobs, domain, monkeypatch):
+    """AWX names the job in the environment, and its user in extra variables."""
+    monkeypatch.setenv("JOB_ID", "7")
+    answers = {"kvm_request_action": "list"}
+    from_awx = {"awx_job_id": 7, "awx_job_launch_type": "manual", "awx_user_name": "nobody"}
+    grants = [{"level": "viewer", "users": ["nobody"], "vms": [domain.name()]}]
+    assert domain.name() in jobs.run("self_service", answers, FIRST, kvm_access=grants, from_awx=from_awx).output
