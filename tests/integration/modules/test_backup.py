@@ -424,3 +424,13 @@ def test_name_that_only_libvirt_allows(saved):
     finally:
         odd.domain.rename(saved.name)
     assert copy.read() == 1
+
+
+def test_missing_library_is_found_in_check_mode(saved):
+    saved.create(state="stopped")
+    path = "/usr/lib/python3/dist-packages/nbd.py"
+    saved.sh("mv", path, f"{path}.away")
+    try:
+        assert "install the package python3-libnbd" in saved.error(check=True)
+    finally:
+        saved.sh("mv", f"{path}.away", path)

@@ -31,6 +31,7 @@ from .sources import VmSources, choose
 from .spec import ABSENT, ALL, LATEST, PRESENT, PRUNED, RESTORED, VERIFIED, BackupSpec
 from .store import History, history_of, target_errors
 from .store_changes import partial_backups
+from .transfer import require_libnbd
 
 Found = TypeVar("Found")
 
@@ -102,6 +103,7 @@ class _Task:
     def _plan_backup(self, name: str, uuids: list[str]) -> Plan:
         host, spec, now = self._host, self._spec, datetime.now(timezone.utc)
         try:
+            require_libnbd()
             # Another task may be in the middle of an operation.
             with lock_vms(host, [name], self._dry_run):
                 vm = VmSources(host, spec, name)

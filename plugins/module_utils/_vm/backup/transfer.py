@@ -45,6 +45,11 @@ def libnbd() -> Any:
     return import_or_stub("nbd", "python3-libnbd")
 
 
+def require_libnbd() -> None:
+    """Raise KvmError if the library is missing."""
+    libnbd().NBD()
+
+
 class Export:
     """A connection to an NBD export. `label` begins its errors. With `bitmap`, it also reports the changed blocks."""
 
