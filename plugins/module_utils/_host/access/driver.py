@@ -13,6 +13,7 @@ import os
 import re
 import sys
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Any
 
 from ..._core.dataclass import dataclass
@@ -154,7 +155,8 @@ def plan_driver(host: Hypervisor, timeout: int, warnings: list[str]) -> Iterator
     socket = f"/run/libvirt/{'libvirt' if main == 'libvirtd' else main}-sock"
     if changes:
         yield from (*deleted_files(ENFORCED), *changes)
-        yield AdmitUsers(ENFORCED, "", "# Managed by kvmops.datacenter. Never create it.\n", socket=f"{socket}-ro")
+        marker = AdmitUsers(ENFORCED, "", "# Managed by kvmops.datacenter. Never create it.\n")
+        yield replace(marker, socket=f"{socket}-ro")
     if os.path.exists(socket) and not os.stat(socket).st_mode & 0o002:
         warnings.append(
             f"users can only read, because {socket} is closed to them; set auth_unix_rw to polkit in {_config(main)}, "
