@@ -183,9 +183,21 @@ def test_at_random_moments(lasting, fault, times, options):
         result = vm.task(**options)
         if fault is kill_libvirtd and "libvirt has another job for it" in result.get("msg", ""):
             # libvirt has restored a job without its description, and has no call that ends it.
-            vm.domain.destroy()
+            vm.sh("sed", "-i", "/async='backup'/d", f"/run/libvirt/qemu/{vm.name}.xml")
+            vm.sh("sh", "-c", "systemctl reset-failed; systemctl restart libvirtd")
             result = vm.task(**options)
         assert_success(result)
         vm.ensure(state="running")
         check_next_backup(vm, number)
         assert (vm.do(state="verified")["changed"], len(vm.files())) == (False, 2)
+
+
+def test_libvirtd_is_killed_during_the_copy(saved):
+    saved.create()
+    saved.io("write -P 1 0 512k")
+    wait = saved.start_slow_backup()
+    kill_libvirtd(saved)
+    assert wait()["failed"]
+    saved.wait_for_guard()
+    saved.lab.disconnect(saved.host)
+    assert (all(saved.reasons()), saved.leftovers()) == (True, [])

@@ -108,7 +108,8 @@ def _check_no_job(domain: Any) -> None:
             return
     raise KvmError(
         "libvirt has another job for it, such as a migration or the backup of another tool; wait for its end. If "
-        "libvirtd was killed while it began a backup, that job only ends when the VM is stopped"
+        "libvirtd was killed while it began a backup, that job never ends: delete the line with async='backup' in "
+        f"/run/libvirt/qemu/{domain.name()}.xml, and restart libvirtd or virtqemud. The VM keeps running"
     )
 
 
