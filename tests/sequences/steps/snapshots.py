@@ -41,7 +41,8 @@ def create_snapshot(world):
     external = next((snapshot.external for snapshot in vm.snapshots.values()), not internal)
     options = {"vm": vm.name, "name": name, "external": external, "memory": memory}
     is_saved = (memory or not external) and vm.may_be_inactive
-    if world.task(vm.host, "kvm_snapshot", options, is_saved or cannot_create(world, vm, external)):
+    is_no_job_id = not external and vm.active and " " in name
+    if world.task(vm.host, "kvm_snapshot", options, is_saved or is_no_job_id or cannot_create(world, vm, external)):
         vm.has_sent_memory |= memory and vm.power == "paused"
         vm.add_snapshot(name, memory or (vm.active and not external), external)
 

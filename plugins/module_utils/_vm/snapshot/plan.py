@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from copy import deepcopy
 from dataclasses import replace
@@ -37,6 +38,9 @@ from .overlays import NewVolumes
 from .plan_revert import plan_revert
 from .spec import ABSENT, FROZEN, PRESENT, REVERTED, SnapshotSpec
 from .state import HostImages, VmImages, VmWithSnapshots
+
+# From this version on, libvirt puts the name of an internal snapshot into the ID of a job of QEMU.
+_SNAPSHOT_JOBS = 10_009_000
 
 
 @dataclass(frozen=True)
@@ -263,10 +267,21 @@ class SnapshotPlanner:
                 f"VM '{spec.vm}' has {kind} snapshots, and libvirt cannot reliably revert if both kinds exist; set "
                 f"'external: {option}', or delete them first."
             )
-        if not spec.external and state.active and tree.find("os/loader[@type='pflash']") is not None:
+        if not spec.external and state.active:
+            self._check_internal_with_memory(tree)
+
+    def _check_internal_with_memory(self, tree: Any) -> None:
+        spec = self._spec
+        if tree.find("os/loader[@type='pflash']") is not None:
             raise ValidationError(
                 f"VM '{spec.vm}' has UEFI firmware, and QEMU cannot include its variables in internal snapshots of "
                 "running VMs; remove 'external: false', or stop the VM."
+            )
+        is_job = self._host.connection.getLibVersion() >= _SNAPSHOT_JOBS
+        if is_job and not re.fullmatch(r"[\w.-]+", spec.name, re.ASCII):
+            raise ValidationError(
+                f"VM '{spec.vm}' is running, so QEMU does not accept the name '{spec.name}' for an internal snapshot; "
+                "use only letters, digits, dots, dashes, and underscores."
             )
 
     def _disks(self, tree: Any) -> Iterator[tuple[Any, VolumeState]]:
