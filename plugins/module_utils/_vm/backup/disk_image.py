@@ -58,7 +58,7 @@ class DiskImage:
         if self._stored:
             self._run(
                 f"the image of disk {self._disk.name} is damaged",
-                ["qemu-img", "check", image_name(self._layers, False)],
+                ["qemu-img", "check", "-f", "qcow2", image_name(self._layers, False)],
             )
             return self._stored
         meter = Meter(report, f"{vm}: checksum of {self._disk.name}", os.fstat(self._file.fileno()).st_size)

@@ -129,7 +129,8 @@ class NewVolumes:
                 history.check_file(backup, disk.file, file)
                 layers.append(Layer(path_to(file.fileno()), "qcow2", disk.secret))
             keys = files.enter_context(key_arguments(self._host, layers))
-            command = ["qemu-img", "measure", *keys, "--output=json", "-O", "qcow2", image_name(layers, False)]
+            image = image_name(layers, False)
+            command = ["qemu-img", "measure", *keys, "--output=json", "-f", "qcow2", "-O", "qcow2", image]
             code, output, _error = self._host.run_unchecked(command)
         # The restore itself tells what is wrong with the images.
         return max(sizes) if code else int(json.loads(output)["required"])

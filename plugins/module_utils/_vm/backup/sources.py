@@ -221,9 +221,10 @@ class VmSources:
 
     def _info(self, name: str, layer: Layer) -> Any:
         opened_as = "luks" if layer.secret and layer.format == "raw" else layer.format
-        image = [image_name([layer])] if layer.server else ["-f", opened_as, layer.path]
+        image = image_name([layer]) if layer.server else layer.path
         with key_arguments(self._host, [layer] if layer.server else []) as keys:
-            code, output, error = self._host.run_unchecked(["qemu-img", "info", *keys, "-U", "--output=json", *image])
+            command = ["qemu-img", "info", *keys, "--force-share", "--output=json", "-f", opened_as, image]
+            code, output, error = self._host.run_unchecked(command)
         if code:
             raise KvmError(f"disk {name} cannot be read ({' '.join(error.split())}); restore it, or exclude it.")
         return json.loads(output)

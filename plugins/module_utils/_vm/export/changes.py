@@ -193,7 +193,9 @@ class _Run:
         new.create(name).close()
         meter = Meter(self._change.report, f"{self._subject.name}: disk {disk.name}", disk.capacity)
         with key_arguments(self._host, () if disk.open_as else disk.layers) as keys:
-            command = ["qemu-img", "convert", "-p", *keys, *output, self._image_of(disk), new.path(name)]
+            image = self._image_of(disk)
+            driver = json.loads(image.removeprefix("json:"))["driver"]
+            command = ["qemu-img", "convert", "-p", *keys, "-f", driver, *output, image, new.path(name)]
             with in_background(self._host, command) as program:
                 while not program.has_ended(_INTERVAL):
                     new.check_room()
