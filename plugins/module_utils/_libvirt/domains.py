@@ -49,8 +49,9 @@ def _listed(host: Hypervisor, flags: int) -> list[Any]:
 
     If polkitd stays down, the second list fails.
     """
-    lists = [host.connection.listAllDomains(flags) for _turn in range(2)]
-    return list({domain.name(): domain for found in lists for domain in found}.values())
+    first, second = (host.connection.listAllDomains(flags) for _turn in range(2))
+    names = {domain.name() for domain in first}
+    return [*first, *(domain for domain in second if domain.name() not in names)]
 
 
 def _read_existing(read: Callable[[Any], Iterable[str]], domain: Any) -> Iterable[str]:
