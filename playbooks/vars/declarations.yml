@@ -486,7 +486,7 @@ self_service:
     description: Limits for each power user who is no `owner` in `kvm_quotas`, with the same options.
     type: dict
   kvm_self_service_defaults:
-    description: Options of `kvm_vm` for the VMs that users create. `kvm_vm_defaults` does not apply to them.
+    description: Options for the VMs that users create, as in `kvm_vms`. `kvm_vm_defaults` does not apply to them.
     type: dict
   kvm_self_service_snapshots:
     description: Number of snapshots of a VM from which its user cannot create more.

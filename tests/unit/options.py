@@ -69,7 +69,7 @@ def arguments_with(spec: Spec, path: Path_, value: Any) -> dict[str, Any]:
     if rest:
         inner = arguments_with(spec[name]["options"], tuple(rest), value)
         value = [inner] if spec[name]["type"] == "list" else inner
-    lists = [spec[key]["options"] for key in LISTS if "name" in spec and key in spec and name != key]
+    lists = [spec[key]["options"] for key in LISTS if "name" in spec and "options" in spec.get(key, ()) and name != key]
     lists += [spec["vms"]["options"]] if "vm" in spec.get("vms", {}).get("options", ()) and name != "vms" else []
     return {**(_required(lists[0]) if lists else {}), **_required(spec), name: value}
 

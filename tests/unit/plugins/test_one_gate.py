@@ -168,6 +168,13 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_vm/export/store.py:locked open",
         "module_utils/_vm/export/store.py:remove_partial os.unlink",
     },
+    "the lock of self-service, and the temporary files of a request": {
+        "module_utils/_host/self_service/lease.py:_opened open",
+        "module_utils/_host/self_service/lease.py:_write os.ftruncate",
+        "plugin_utils/_self_service/phases.py:_answer write_text",
+        "plugin_utils/_self_service/store.py:put replace",
+        "plugin_utils/_self_service/store.py:put write_text",
+    },
     "/dev/null": {"module_utils/_vm/backup/guard.py:_guard open"},
     "an option with the name of a method": {
         "module_utils/_storage/volume/plan.py:_plan_delete wipe",
