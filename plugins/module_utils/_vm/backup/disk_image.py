@@ -46,7 +46,7 @@ class DiskImage:
             return
 
         def data(parts: Iterable[Part]) -> Iterator[bytes]:
-            return (buffer.to_bytearray() for _offset, _length, buffer in read(source, parts, progress))
+            return (buffer for _offset, _length, buffer in read(source, parts, progress))
 
         try:
             self._stored = write_image(self._file, source.size, self._backing, source.blocks(), data)

@@ -28,13 +28,13 @@ from .background import Program, in_background
 CLUSTER = 64 * KIB
 REQUEST, _WINDOW, _DEPTH = MIB, GIB, 4
 _ALLOCATION, _ZERO, _DIRTY = "base:allocation", 2, 1
-_STALL_SECONDS = 600
+_START_SECONDS = 600
 
 # The start and the end in bytes.
 Span = tuple[int, int]
 # Also whether it has data. Otherwise, it is zero.
 Part = tuple[int, int, bool]
-# The offset, the length, and a buffer of libnbd, or None for zeros.
+# The offset, the length, and the data, or None for zeros.
 Piece = tuple[int, int, Any]
 # Gets the position and the bytes that were read so far. It can wait, or raise an error.
 Progress = Callable[[int, int], None]
@@ -73,17 +73,6 @@ class Export:
             yield
         except libnbd().Error as error:
             raise KvmError(f"{self._label} ({os.strerror(error.errnum) if error.errnum else error.string})") from error
-
-    def wait(self, *cookies: int) -> None:
-        """Wait for the end of all requests, also if one of them fails."""
-        deadline = time.monotonic() + _STALL_SECONDS
-        with self.errors():
-            while self.handle.aio_in_flight():
-                # Old versions of libnbd stop the other threads during this call.
-                if not self.handle.poll(50) and time.monotonic() > deadline:
-                    raise KvmError(f"{self._label} (no answer within {_STALL_SECONDS} s)")
-            for cookie in cookies:
-                self.handle.aio_command_completed(cookie)
 
     def blocks(self) -> Iterator[Part]:
         """Yield the parts that are copied, in ascending order. They do not overlap."""
@@ -177,7 +166,7 @@ def _failure(label: str, server: Program) -> KvmError:
 
 def _connect(label: str, socket: str, bitmap: str, server: Program) -> Export | None:
     """Return the connection as soon as a server listens, or None if it has ended."""
-    deadline = time.monotonic() + _STALL_SECONDS
+    deadline = time.monotonic() + _START_SECONDS
     while not server.has_ended():
         try:
             return Export(label, socket, bitmap=bitmap)
@@ -201,13 +190,10 @@ def read(source: Export, parts: Iterable[Part], progress: Progress) -> Iterator[
     )
 
     def batch() -> list[Piece]:
-        found = [(at, length, libnbd().Buffer(length) if data else None) for at, length, data in islice(pieces, _DEPTH)]
         with source.errors():
-            cookies = [
-                source.handle.aio_pread(buffer, offset) for offset, _length, buffer in found if buffer is not None
-            ]
-        source.wait(*cookies)
-        return found
+            # aio_pread of libnbd 1.22 never frees its buffers.
+            pread = source.handle.pread
+            return [(at, length, pread(length, at) if data else None) for at, length, data in islice(pieces, _DEPTH)]
 
     with ThreadPoolExecutor(1) as executor:
         following = executor.submit(batch)
@@ -221,9 +207,10 @@ def read(source: Export, parts: Iterable[Part], progress: Progress) -> Iterator[
 
 def copy(source: Export, sink: Export, progress: Progress) -> None:
     """Copy the blocks of an export to another one."""
-    pieces = read(source, source.blocks(), progress)
     with sink.errors():
-        while found := list(islice(pieces, _DEPTH)):
-            zero, write = sink.handle.aio_zero, sink.handle.aio_pwrite
-            sink.wait(*(zero(length, at) if buffer is None else write(buffer, at) for at, length, buffer in found))
-        sink.wait(sink.handle.aio_flush())
+        for offset, length, buffer in read(source, source.blocks(), progress):
+            if buffer is None:
+                sink.handle.zero(length, offset)
+            else:
+                sink.handle.pwrite(buffer, offset)
+        sink.handle.flush()
