@@ -17,14 +17,19 @@ import shutil
 import subprocess
 import sys
 import time
+from collections.abc import Sequence
 from typing import Any, Callable
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.backup.program import _run
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.backup.resource import converge_backups
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.backup.spec import BackupSpec
 
 SOCKET, MIB = "/var/lib/libvirt/qemu/bench.sock", 2**20
+
+
+def run(command: Sequence[str]) -> tuple[int, str, str]:
+    done = subprocess.run(command, check=False, capture_output=True, text=True, stdin=subprocess.DEVNULL)
+    return done.returncode, done.stdout, done.stderr
 
 
 def call(*command: str) -> None:
@@ -40,7 +45,7 @@ def seconds(work: Callable[[], Any]) -> float:
 
 
 def back_up(vm: str, target: str, read: list[int]) -> None:
-    with connect("qemu:///system", _run) as host:
+    with connect("qemu:///system", run) as host:
         (outcome,) = converge_backups(host, BackupSpec(target, names=[vm]), False, lambda _text: None)
     if outcome.error:
         raise outcome.error
