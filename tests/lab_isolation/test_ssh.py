@@ -15,7 +15,9 @@ from tools.testing.stages import LABS
 
 def test_labs_do_not_share_ssh_connections(tmp_path):
     """The connection to the first lab is still open when the second one is used. The host key identifies the lab."""
-    environment = {**os.environ, "ANSIBLE_SSH_CONTROL_PATH_DIR": str(tmp_path)}
+    # Ansible must wait for its worker to exit. Otherwise it can kill the worker's ProxyCommand, and so the connection.
+    patient = {"ANSIBLE_WORKER_SHUTDOWN_POLL_COUNT": "6000"}
+    environment = {**os.environ, **patient, "ANSIBLE_SSH_CONTROL_PATH_DIR": str(tmp_path)}
     for name in (*LABS, LABS[0]):
         lab = Lab.from_environment({"KVMOPS_LAB_NAME": name})
         variables = json.dumps({"ansible_ssh_common_args": f"-F {lab.ssh_config}"})
