@@ -6,8 +6,8 @@ readme: README.md
 authors:
   - KVM Ops (https://github.com/kvmops)
 description: >-
-  Set up KVM hosts, and manage virtual machines, live migration, high availability, snapshots, templates,
-  storage pools, volumes, and virtual networks through libvirt, without a central server or database.
+  Set up KVM hosts, and manage virtual machines, storage, networks, templates, live migration, high availability,
+  backups, and self-service through libvirt, without a central server or database.
 license_file: LICENSE
 tags:
   - infrastructure

@@ -83,7 +83,7 @@ def in_guest(host: str, login: str, command: str) -> str:
 
 def test_first_vm_of_the_readme(lab: Lab, host: str, tmp_path: Path) -> None:
     """The tiny guest replaces the cloud image."""
-    install, create, _, _, _ = commands("../README.md")
+    install, _, _, _, create = commands("../README.md")
     home = Cluster(tmp_path, lab)
     (tmp_path / ".ssh").mkdir()
     (tmp_path / ".ssh/id_ed25519.pub").symlink_to(KEY)
