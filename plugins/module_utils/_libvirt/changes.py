@@ -13,7 +13,6 @@ from typing import Any
 from .._core.dataclass import dataclass
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Change
-from .._xml.fields import PropertyChange
 from .objects import ObjectType, inactive_xml
 
 
@@ -123,17 +122,3 @@ class SetAutostart(Change):
     def apply(self, host: Hypervisor) -> None:
         """Set the flag (virNetworkSetAutostart, virStoragePoolSetAutostart)."""
         self.object_type.require(host, self.name).setAutostart(int(self.enabled))
-
-
-class SetProperty(Change):
-    """Set a property of an object. Subclasses implement `apply`."""
-
-    edit: PropertyChange
-
-    @property
-    def summary(self) -> str:
-        return self.edit.summary
-
-    @property
-    def difference(self) -> tuple[str, Any, Any]:
-        return self.edit.field, self.edit.before, self.edit.after

@@ -69,15 +69,15 @@ def is_off(value: Any) -> bool:
     return value is False or (isinstance(value, str) and value.lower() in ("false", "no", "off"))
 
 
-def read_grants(entries: Any, label: str = "kvm_access") -> list[Grant]:
+def read_grants(entries: Any) -> list[Grant]:
     """Return the grants of the variable. Raise ValidationError if one is invalid."""
     if entries is None or is_off(entries):
         return []
     if not isinstance(entries, (list, tuple)):
-        raise ValidationError(f"{label} is not a list; begin each grant with '- level: '.")
+        raise ValidationError("kvm_access is not a list; begin each grant with '- level: '.")
     grants = []
     for number, entry in enumerate(entries, 1):
-        with named(f"{label}, entry {number}"):
+        with named(f"kvm_access, entry {number}"):
             grants.append(_grant(entry))
     return grants
 

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.purge import REQUESTED_BY
-from .._access.grants import Grant, at_least
+from .._access.grants import at_least
 from .._cluster.new_vms import place_new
 from .._cluster.picture import Cluster, Facts, Host, words_of
 from .._cluster.recover import plan_records
@@ -28,7 +28,6 @@ class Offer(NamedTuple):
 
     cluster: Cluster
     host: Host
-    grant: Grant
     choices: dict[str, list[str]]
 
 
@@ -63,7 +62,7 @@ def _offers(view: View) -> Iterator[Offer]:
                 for name in templates
                 if any(grant.allows("templates", word) for word in (name, name.split(":")[0]))
             ]
-            yield Offer(cluster, host, grant, choices)
+            yield Offer(cluster, host, choices)
 
 
 def _choice(key: str, value: str | None, offers: Sequence[Offer]) -> str | None:

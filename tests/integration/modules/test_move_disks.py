@@ -17,7 +17,6 @@ from tests.integration.support.vms import Vm, plan
 
 IMAGE = f"/var/lib/libvirt/images/{TEMPLATE}+1.template.qcow2"
 BARE: dict[str, Any] = {"memory": "32MiB", "nics": [], "cloud_init": {"enabled": False}}
-MIB = 1024**2
 
 # Runs in the guest: continuously write random blocks to the disk, and to a copy in memory.
 WRITE_SCRIPT = """

@@ -18,10 +18,6 @@ BASE |= {"project": PREFIX, "owner": None}
 ROOT = {"name": "root"}
 
 
-def rates(inbound, outbound):
-    return {"inbound": {"average": inbound}, "outbound": {"average": outbound}}
-
-
 @pytest.fixture
 def change(lab, run_module):
     """Run a module, and return the use of the VMs after it. Check mode must have predicted it."""

@@ -18,9 +18,7 @@ _ARCHES = ("x86_64", "all")
 # PCI IDs of virtio devices: transitional (before virtio 1.0) and modern. Source: osinfo-db, device/pcisig.com.
 _VIRTIO = "http://pcisig.com/pci/1af4/"
 _DISKS = {f"{_VIRTIO}1001", f"{_VIRTIO}1042"}
-_TRANSITIONAL_NET, _MODERN_NET = f"{_VIRTIO}1000", f"{_VIRTIO}1041"
-_RNGS = {f"{_VIRTIO}1005", f"{_VIRTIO}1044"}
-_Q35 = "http://qemu.org/chipset/x86/q35"
+_NICS = {f"{_VIRTIO}1000", f"{_VIRTIO}1041"}
 
 
 @dataclass(frozen=True)
@@ -33,9 +31,6 @@ class OsRequirements:
     storage: int | None
     virtio_disk: bool
     virtio_net: bool
-    virtio_rng: bool
-    q35: bool
-    efi: bool
     tpm: bool
     # The ID of libosinfo, such as http://microsoft.com/win/11.
     uri: str = ""
@@ -71,11 +66,7 @@ def requirements_of(system: Any) -> OsRequirements:
         memory=_recommended_value(system, lambda resources: resources.get_ram()),
         storage=_recommended_value(system, lambda resources: resources.get_storage()),
         virtio_disk=bool(devices & _DISKS),
-        virtio_net=bool(devices & {_TRANSITIONAL_NET, _MODERN_NET}),
-        virtio_rng=bool(devices & _RNGS),
-        # On PCI Express, virtio devices are modern devices only.
-        q35=_Q35 in devices and (_MODERN_NET in devices or _TRANSITIONAL_NET not in devices),
-        efi=firmware.get("efi", False),
+        virtio_net=bool(devices & _NICS),
         # libosinfo has no property for a TPM. As in virt-install, an OS that does not support BIOS requires one.
         tpm=firmware.get("efi", False) and not firmware.get("bios", True),
         uri=system.get_id(),

@@ -26,7 +26,6 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.libs import MissingLibrary, import_or_stub
 
-NETWORK = "<network><name>{}</name><bridge name='{}'/></network>"
 POOL = "<pool type='dir'><name>{}</name><target><path>/tmp/{}</path></target></pool>"
 
 

@@ -15,7 +15,6 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.
 from tests.unit.plugins.module_utils.osinfo.library import GIB, FakeObject, Host, system
 
 PCI = "http://pcisig.com/pci/1af4/"
-Q35 = "http://qemu.org/chipset/x86/q35"
 
 
 def resources(arch: str, cpus: int = -1, ram: int = -1, storage: int = -1) -> FakeObject:
@@ -56,37 +55,29 @@ def test_recommended_or_minimum_resources(
         ((f"{PCI}1042",), {"virtio_disk"}),
         ((f"{PCI}1000",), {"virtio_net"}),
         ((f"{PCI}1041",), {"virtio_net"}),
-        ((f"{PCI}1005",), {"virtio_rng"}),
-        ((f"{PCI}1044",), {"virtio_rng"}),
         ((f"{PCI}1002", "http://pcisig.com/pci/8086/100e"), set()),
-        ((Q35,), {"q35"}),
-        ((Q35, f"{PCI}1000"), {"virtio_net"}),
-        ((Q35, f"{PCI}1000", f"{PCI}1041"), {"virtio_net", "q35"}),
     ],
 )
-def test_virtio_drivers_and_chipset(devices: tuple[str, ...], expected: set[str]) -> None:
+def test_virtio_drivers(devices: tuple[str, ...], expected: set[str]) -> None:
     requirements = requirements_of(system(devices=devices))
-    assert {
-        name for name in ("virtio_disk", "virtio_net", "virtio_rng", "q35") if getattr(requirements, name)
-    } == expected
+    assert {name for name in ("virtio_disk", "virtio_net") if getattr(requirements, name)} == expected
 
 
 @pytest.mark.parametrize(
-    ("firmware", "efi", "tpm"),
+    ("firmware", "tpm"),
     [
-        ((), False, False),
-        ((firmware_support("bios"),), False, False),
-        ((firmware_support("bios"), firmware_support("efi")), True, False),
-        ((firmware_support("efi"),), True, False),
-        ((firmware_support("efi"), firmware_support("bios", supported=False)), True, True),
-        ((firmware_support("efi", supported=False), firmware_support("bios", supported=False)), False, False),
-        ((firmware_support("efi", arch="all"),), True, False),
-        ((firmware_support("efi", arch="aarch64"),), False, False),
+        ((), False),
+        ((firmware_support("bios"),), False),
+        ((firmware_support("bios"), firmware_support("efi")), False),
+        ((firmware_support("efi"),), False),
+        ((firmware_support("efi"), firmware_support("bios", supported=False)), True),
+        ((firmware_support("efi", supported=False), firmware_support("bios", supported=False)), False),
+        ((firmware_support("efi", arch="all"), firmware_support("bios", supported=False)), True),
+        ((firmware_support("efi", arch="aarch64"), firmware_support("bios", supported=False)), False),
     ],
 )
-def test_os_without_bios_support_requires_a_tpm(firmware: tuple[FakeObject, ...], efi: bool, tpm: bool) -> None:
-    requirements = requirements_of(system(firmware=firmware))
-    assert (requirements.efi, requirements.tpm) == (efi, tpm)
+def test_os_without_bios_support_requires_a_tpm(firmware: tuple[FakeObject, ...], tpm: bool) -> None:
+    assert requirements_of(system(firmware=firmware)).tpm == tpm
 
 
 @pytest.mark.parametrize("os_id", ["debian12", "debian12-codename", "http://wonder.example/debian12"])

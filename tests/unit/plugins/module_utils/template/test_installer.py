@@ -86,7 +86,7 @@ def spec(**params: Any) -> TemplateSpec:
 def _libosinfo(monkeypatch: pytest.MonkeyPatch) -> None:
     """Replace libosinfo by a fake that knows one operating system."""
     os_medium = OsMedium("wonder1", "x86_64", False, True, "", "", ())
-    requirements = OsRequirements("Wonder", 2, 4 * GIB, 9 * GIB, True, True, True, True, False, False)
+    requirements = OsRequirements("Wonder", 2, 4 * GIB, 9 * GIB, True, True, False)
 
     def identify_medium(ids: Any, _size: int) -> OsMedium | None:
         return os_medium if ids["volume-id"].startswith("Wonder") else None

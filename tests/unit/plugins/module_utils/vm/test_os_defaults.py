@@ -26,11 +26,11 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import 
 from tests.unit.plugins.module_utils.vm.fake_context import TINY, FakePlanContext, make_plan, state, summaries
 
 WINDOWS = "http://microsoft.com/win/11"
-MODERN = OsRequirements("Modern", 2, 3 * GIB, 20 * GIB, True, True, True, True, False, False)
+MODERN = OsRequirements("Modern", 2, 3 * GIB, 20 * GIB, True, True, False)
 SYSTEMS = {
     "modern": MODERN,
     "silent": replace(MODERN, vcpus=None, memory=None),
-    "windows": OsRequirements("Windows", 2, 4 * GIB, 64 * GIB, False, False, False, True, True, True, WINDOWS),
+    "windows": OsRequirements("Windows", 2, 4 * GIB, 64 * GIB, False, False, True, WINDOWS),
 }
 WITH_OS = replace(TINY, name="osful", os="modern")
 UNKNOWN_OS = replace(TINY, name="strange", os="custom")

@@ -27,7 +27,7 @@ INSTALLER = Template(
     source={"iso": "default/w.iso"},
 )
 ISO = volume("w.iso", image_format="iso")
-OS = OsRequirements("Wonder", 1, GIB, 5 * GIB, False, False, True, True, True, True)
+OS = OsRequirements("Wonder", 1, GIB, 5 * GIB, False, False, True)
 
 
 @dataclass
