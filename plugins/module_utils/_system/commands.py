@@ -17,6 +17,7 @@ from .files import DeleteFile, WriteFile
 
 # The journal of the host: an empty file for each operation that has begun but not ended. The role also writes to it.
 JOURNAL = "/var/lib/kvmops-datacenter/journal"
+RELOAD = ["systemctl", "daemon-reload"]
 
 
 @dataclass(frozen=True)
@@ -37,6 +38,9 @@ class RunCommands(Change):
     def apply(self, host: Hypervisor) -> None:
         for command in self.commands:
             host.run(list(command))
+
+
+RELOAD_SYSTEMD = RunCommands("reload systemd", [RELOAD])
 
 
 class _Begin(WriteFile):

@@ -24,6 +24,7 @@ from ..._libvirt import vm_record
 from ..._libvirt.cluster_records import MEMBER_FILE
 from ..._system.commands import (
     JOURNAL,
+    RELOAD_SYSTEMD,
     RunCommands,
     activated,
     begin,
@@ -64,7 +65,6 @@ _UNITS = {
         "WantedBy=timers.target",
     ),
 }
-_RELOAD_SYSTEMD = RunCommands("reload systemd", [["systemctl", "daemon-reload"]])
 
 
 class _WriteKey(WriteFile):
@@ -132,7 +132,7 @@ def _plan_agent(host: Hypervisor, layout: Layout, report: Report, agent: str) ->
     )
     units = {**_UNITS, _ORDER_FILE: order, _DELAY_FILE: _start_delay(layout)}
     files = [change for path, lines in units.items() for change in managed_file(path, lines)]
-    yield from activated("systemd", files, _RELOAD_SYSTEMD)
+    yield from activated("systemd", files, RELOAD_SYSTEMD)
 
 
 def _start_delay(layout: Layout) -> tuple[str, ...]:
@@ -158,7 +158,7 @@ def plan_leave(host: Hypervisor, report: Report) -> Iterator[Change]:
         yield from _plan_reset(host)
     yield from delete_certificate()
     yield from plan_stopped(host, _TIMER)
-    yield from activated("systemd", deleted_files(*_UNITS, _ORDER_FILE, _DELAY_FILE), _RELOAD_SYSTEMD)
+    yield from activated("systemd", deleted_files(*_UNITS, _ORDER_FILE, _DELAY_FILE), RELOAD_SYSTEMD)
     yield from deleted_files(MEMBER_FILE, AGENT, _LIBRARY, f"{JOURNAL}/corosync")
     yield from deleted_files(KEY, CONFIG) if report["config"] else ()
 

@@ -20,7 +20,7 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
-from ..._system.commands import RunCommands, activated, read_units
+from ..._system.commands import RELOAD, RELOAD_SYSTEMD, activated, read_units
 from ..._system.files import WriteFile, current_access, deleted_files, managed_file, read_text
 from ..._system.settings import WriteSettings, setting, with_setting
 from ..setup.daemons import DIRECTORY, RestartLibvirt, choose_daemons
@@ -100,7 +100,7 @@ class RestartDaemons(RestartLibvirt):
     others: Sequence[str]
 
     def apply(self, host: Hypervisor) -> None:
-        host.run(["systemctl", "daemon-reload"])
+        host.run(RELOAD)
         super().apply(host)
         if self.others:
             host.run(["systemctl", "try-restart", "--job-mode=ignore-requirements", *self.others])
@@ -170,4 +170,4 @@ def plan_no_driver(host: Hypervisor, timeout: int) -> Iterator[Change]:
     settings = [change for name in _DAEMONS for change in _edit(name, False)]
     drop_ins = deleted_files(*map(_drop_in, _DAEMONS))
     yield from activated(_OPERATION, settings, _restart(host, *_installed(host), settings, timeout))
-    yield from activated("access-units", drop_ins, RunCommands("reload systemd", [["systemctl", "daemon-reload"]]))
+    yield from activated("access-units", drop_ins, RELOAD_SYSTEMD)

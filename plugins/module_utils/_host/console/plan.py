@@ -18,7 +18,7 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Outcome, Plan
-from ..._system.commands import RunCommands, activated, read_units, require_unmasked
+from ..._system.commands import RELOAD, RELOAD_SYSTEMD, RunCommands, activated, read_units, require_unmasked
 from ..._system.distributions import host_family
 from ..._system.files import changed_file, deleted_files, managed_file, read_text
 from ..._system.machine import apply_plan, locked_system, require_system
@@ -30,7 +30,6 @@ from .settings import LINKS, NAME, PROGRAMS, SETTINGS, SOCKET, read_settings, se
 from .units import SERVICES, SOCKETS, USER_FILE, unit_file, unit_files
 
 Params = Mapping[str, Any]
-_RELOAD = ["systemctl", "daemon-reload"]
 
 
 def console_options() -> dict[str, Any]:
@@ -126,7 +125,7 @@ def _plan_service(host: Hypervisor, params: Params, warnings: list[str]) -> Iter
     yield from plan_firewall(host, {} if clients is None else {str(port): networks(clients)}, warnings, CONSOLE_RULES)
     commands = [
         ["systemd-sysusers", USER_FILE],
-        _RELOAD,
+        RELOAD,
         ["systemctl", "stop", *SERVICES],
         *(["systemctl", action, *SOCKETS] for action in ("enable", "restart")),
     ]
@@ -153,10 +152,10 @@ def _plan_removal(host: Hypervisor, _params: Params, warnings: list[str]) -> Ite
     """Yield the changes that end all consoles, and delete all files but the packages and those of the user."""
     units = [name for name in (*SOCKETS, *SERVICES) if read_text(unit_file(name))]
     if units:
-        yield RunCommands("stop the web console", [_RELOAD, ["systemctl", "disable", "--now", *units]])
+        yield RunCommands("stop the web console", [RELOAD, ["systemctl", "disable", "--now", *units]])
     found = sorted(filter(os.path.isfile, [*glob.glob(f"{PROGRAMS}/*"), *glob.glob(f"{LINKS}/*")]))
     files = deleted_files(SETTINGS, tls.KEY, tls.CERTIFICATE, USER_FILE, *found, *map(unit_file, units))
-    yield from activated("console", files, RunCommands("reload systemd", [_RELOAD]))
+    yield from activated("console", files, RELOAD_SYSTEMD)
     yield from plan_firewall(host, {}, warnings, CONSOLE_RULES)
 
 

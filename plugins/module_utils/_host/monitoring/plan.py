@@ -12,7 +12,7 @@ from typing import Any
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Outcome, Plan
-from ..._system.commands import RunCommands, activated, read_units, require_unmasked
+from ..._system.commands import RELOAD, RELOAD_SYSTEMD, RunCommands, activated, read_units, require_unmasked
 from ..._system.files import deleted_files, managed_file, read_text
 from ..._system.machine import apply_plan, locked_system, require_system
 from ..._system.programs import program_file
@@ -22,8 +22,6 @@ from .exporter import created_link, deleted_link, exporter_warnings
 from .sampler import LAST_READING, TEXTFILE
 from .spec import history_size, metrics_link
 from .units import FILES, LINK_KEY, LISTENER, PROGRAM, SAMPLER, TIMER, unit_lines
-
-_RELOAD = ["systemctl", "daemon-reload"]
 
 
 class _Start(RunCommands):
@@ -73,7 +71,7 @@ def _installation(host: Hypervisor, max_size: int, link: str) -> Iterator[Change
         *(change for name, lines in unit_lines(max_size, link).items() for change in managed_file(FILES[name], lines)),
         *created_link(link),
     ]
-    commands = [_RELOAD, *(["systemctl", action, TIMER, LISTENER] for action in ("enable", "restart"))]
+    commands = [RELOAD, *(["systemctl", action, TIMER, LISTENER] for action in ("enable", "restart"))]
     stopped = [unit.name for unit in (timer, listener) if not (unit.is_enabled and unit.is_active)]
     start = _Start(f"start {stopped[0] if len(stopped) == 1 else 'the monitoring'}", commands)
     yield from activated("monitoring", files, start, always=bool(stopped))
@@ -83,8 +81,6 @@ def _removal() -> Iterator[Change]:
     """The history cannot be created again, so it stays."""
     units = [name for name, path in FILES.items() if read_text(path)]
     if units:
-        yield RunCommands("stop the monitoring", [_RELOAD, ["systemctl", "disable", "--now", *units]])
+        yield RunCommands("stop the monitoring", [RELOAD, ["systemctl", "disable", "--now", *units]])
     files = deleted_files(TEXTFILE, LAST_READING, PROGRAM, *(FILES[name] for name in units))
-    yield from activated(
-        "monitoring", [*deleted_link(_current_link()), *files], RunCommands("reload systemd", [_RELOAD])
-    )
+    yield from activated("monitoring", [*deleted_link(_current_link()), *files], RELOAD_SYSTEMD)

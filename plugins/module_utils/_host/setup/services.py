@@ -10,7 +10,7 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
-from ..._system.commands import RunCommands, activated, plan_started, plan_stopped, read_units
+from ..._system.commands import RELOAD_SYSTEMD, RunCommands, activated, plan_started, plan_stopped, read_units
 from ..._system.distributions import LIBVIRT_EXPORTER, Family
 from ..._system.files import managed_file, read_text
 from ..._system.settings import changed_settings, setting
@@ -36,7 +36,7 @@ def plan_guest_shutdown(host: Hypervisor, family: Family, options: Mapping[str, 
     yield from changed_settings(f"{family.service_settings}/libvirt-guests", desired, "=")
     if desired or not read_units(host, _GUESTS)[0].is_masked:
         files = managed_file(f"/etc/systemd/system/{_GUESTS}.d/kvmops.conf", _GUESTS_ORDER)
-        yield from activated("systemd", files, RunCommands("reload systemd", [["systemctl", "daemon-reload"]]))
+        yield from activated("systemd", files, RELOAD_SYSTEMD)
         yield from plan_started(host, _GUESTS)
 
 

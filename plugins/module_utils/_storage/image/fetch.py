@@ -16,7 +16,7 @@ from urllib.error import HTTPError, URLError
 from ansible.module_utils.urls import open_url
 
 from ..._core.errors import KvmError, ValidationError, WaitTimeoutError
-from .image_ref import ImageRef, public_url, request_url
+from .image_ref import ImageRef, failure_reason, public_url, request_url
 from .scratch_space import ScratchSpace, require_space
 
 _CHUNK = 1024 * 1024
@@ -48,16 +48,13 @@ def _open(url: str, token: str = "") -> Iterator[Any]:
         ) from error
     except URLError as error:
         raise ValidationError(
-            f"The URL {display_url} cannot be downloaded ({_reason(error)}); check the URL and the network connection."
+            f"The URL {display_url} cannot be downloaded ({failure_reason(error)}); check the URL and the network "
+            "connection."
         ) from error
     except (OSError, ValueError, http.client.HTTPException) as error:
-        raise KvmError(f"The download of {display_url} failed ({_reason(error)}); run the task again.") from error
-
-
-def _reason(error: BaseException) -> str:
-    """Return the message of the operating system if there is one, else that of Python."""
-    cause = getattr(error, "reason", None) or error
-    return str(getattr(cause, "strerror", None) or cause) or type(cause).__name__
+        raise KvmError(
+            f"The download of {display_url} failed ({failure_reason(error)}); run the task again."
+        ) from error
 
 
 def read_url_header(url: str, count: int, token: str = "") -> tuple[bytes, int | None]:

@@ -235,3 +235,9 @@ def _checksum_list(params: Mapping[str, Any]) -> ChecksumList | None:
     if keyring and not keyring.startswith("/"):
         raise ValidationError(f"checksum_keyring '{keyring}' must be an absolute path.")
     return ChecksumList(match["url"], keyring, (match["algorithm"] or "").lower())
+
+
+def failure_reason(error: BaseException) -> str:
+    """Return why a request has failed: the message of the operating system if there is one, else that of Python."""
+    cause = getattr(error, "reason", None) or error
+    return str(getattr(cause, "strerror", None) or cause) or type(cause).__name__

@@ -15,7 +15,7 @@ from ansible.module_utils.urls import open_url
 from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.timeout import call_with_timeout
-from ..image.image_ref import public_url, request_url
+from ..image.image_ref import failure_reason, public_url, request_url
 
 _CONTENT_RANGE = re.compile(r"bytes (\d+)-\d+/(\d+)")
 _PARTIAL, _RANGE_NOT_SATISFIABLE = 206, 416
@@ -63,10 +63,10 @@ def _request_range(url: str, offset: int, count: int, timeout: float) -> UrlRang
         raise ValidationError(f"The URL {display_url} cannot be read ({reason}); check the URL.") from error
     except URLError as error:
         raise ValidationError(
-            f"The URL {display_url} cannot be read ({_reason(error)}); check the URL and the network connection."
+            f"The URL {display_url} cannot be read ({failure_reason(error)}); check the URL and the network connection."
         ) from error
     except (OSError, ValueError, http.client.HTTPException) as error:
-        raise KvmError(f"The URL {display_url} cannot be read ({_reason(error)}); try again.") from error
+        raise KvmError(f"The URL {display_url} cannot be read ({failure_reason(error)}); try again.") from error
     expected = max(0, min(count, total_size - offset))
     if len(content) != expected:
         raise KvmError(f"The server of {display_url} stopped after {len(content)} of {expected} bytes; try again.")
@@ -82,9 +82,3 @@ def _total_size(response: Any, display_url: str, offset: int) -> int:
             "server, or download the medium to a pool."
         )
     return int(match[2])
-
-
-def _reason(error: BaseException) -> str:
-    """Return the message of the operating system if there is one, else that of Python."""
-    cause = getattr(error, "reason", None) or error
-    return str(getattr(cause, "strerror", None) or cause) or type(cause).__name__

@@ -19,13 +19,13 @@ from ..._network.virtual.addresses import addresses_in
 from ..._xml.domain.devices.device import DeviceSpec, alias
 from ..._xml.domain.devices.interface import Interface, mac_for, mac_of
 from ..._xml.domain.metadata import read_metadata
+from ..._xml.domain.nic_addresses import GUEST_OPTIONS
 from ..._xml.xml import parse_xml
 
 if TYPE_CHECKING:
     from .plan_context import PlanContext
 
 # Options of a NIC that configure the guest.
-_GUEST_OPTIONS = ("ip", "gateway", "dns", "dhcp")
 _DEFAULT_ROUTES = {4: "0.0.0.0/0", 6: "::/0"}
 # Metadata field of the fixed addresses.
 FIXED_ADDRESSES = "fixed_addresses"
@@ -79,7 +79,7 @@ def _check_connection(changed: Mapping[str, Any], context: PlanContext) -> None:
 
 def has_addresses(nics: Sequence[DeviceSpec]) -> bool:
     """Return whether any NIC has options that configure the addresses of the guest."""
-    return any(option in nic.extra for nic in nics for option in _GUEST_OPTIONS)
+    return any(option in nic.extra for nic in nics for option in GUEST_OPTIONS)
 
 
 def guest_network(domain: Any, nics: Sequence[DeviceSpec]) -> dict[str, Any] | None:

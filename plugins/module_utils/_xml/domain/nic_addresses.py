@@ -14,7 +14,7 @@ from ..._core.options import option
 
 Address = Union[IPv4Interface, IPv6Interface]
 
-_OPTIONS = ("ip", "gateway", "dns", "dhcp")
+GUEST_OPTIONS = ("ip", "gateway", "dns", "dhcp")
 
 # Options in the documentation format of Ansible.
 STATIC_ADDRESSES: dict[str, Any] = {
@@ -44,7 +44,7 @@ def static_addresses(nic: str, params: Mapping[str, Any]) -> dict[str, Any]:
 
     Raise ValidationError if a guest could not use it.
     """
-    options = {name: params[name] for name in _OPTIONS if params.get(name) is not None}
+    options = {name: params[name] for name in GUEST_OPTIONS if params.get(name) is not None}
     addresses = [_nic_address(nic, text) for text in _unique(nic, "ip", options.get("ip", ()))]
     gateways = [_ip_address(nic, "gateway", text) for text in _unique(nic, "gateway", options.get("gateway", ()))]
     _check_gateways(nic, gateways, addresses)
