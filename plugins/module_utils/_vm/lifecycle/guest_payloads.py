@@ -11,7 +11,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import field, replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
@@ -30,12 +30,10 @@ from .disks import check_free_name, default_pool, seed_volume
 from .hostname import hostname_for, is_tolerated
 from .nics import guest_network, has_addresses
 from .plan_context import PlanContext
+from .prepared_update import PreparedUpdate
 from .spec import VmSpec
 from .state import VmState
 from .volume_names import belongs_to_other_vm, generated_for, numbered
-
-if TYPE_CHECKING:
-    from .update import PreparedUpdate
 
 
 @dataclass(frozen=True)

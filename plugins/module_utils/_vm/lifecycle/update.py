@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from typing import Any
 
 from ..._core.errors import ValidationError
@@ -18,12 +18,10 @@ from ..._xml.domain.ignition import IGNITION, TITLE
 from ..._xml.domain.metadata import edit_metadata, metadata_changes
 from ..._xml.domain.properties.boot import secure_boot_warnings
 from ..._xml.domain.properties.vcpus_memory import memory_of, without_balloon
-from ..._xml.fields import PropertyChange
 from ..._xml.xml import to_xml
 from . import journal
 from .ballooned import ForgetBallooning, ballooned_from, before_ballooning
-from .changes import Configure, DeleteDetached, SetMetadata, plan_entry
-from .disk_backends import ProvisionedDisk
+from .changes import Configure, SetMetadata, plan_entry
 from .disks import default_pool, plan_resize, provision, with_media
 from .guest_payloads import plan_ignition_update, plan_seed_update
 from .image_conflicts import check_image_conflicts
@@ -32,29 +30,9 @@ from .macs import with_macs
 from .nic_traffic import plan_traffic, resolve_nics
 from .nics import FIXED_ADDRESSES, check_fixed, check_nics, fixed_record
 from .plan_context import PlanContext
+from .prepared_update import PreparedUpdate
 from .spec import VmSpec
 from .state import VmState
-
-
-@dataclass
-class PreparedUpdate:
-    """The desired configuration of an existing VM, and the changes that its volumes and files require."""
-
-    desired: DesiredDomain
-    # Applied before the configuration is written.
-    changes: list[Change] = field(default_factory=list)
-    new_volumes: list[ProvisionedDisk] = field(default_factory=list)
-    # Applied after the configuration is written.
-    cleanup: list[DeleteDetached] = field(default_factory=list)
-    # Files with new content. QEMU reads them only at startup.
-    rewritten_files: list[PropertyChange] = field(default_factory=list)
-    warnings: list[str] = field(default_factory=list)
-
-    def add_volume(self, disk: ProvisionedDisk) -> None:
-        """Add the new volume of a disk, unless the disk has an existing image."""
-        if disk.change:
-            self.new_volumes.append(disk)
-            self.changes.append(disk.change)
 
 
 def plan_update(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> list[str]:
