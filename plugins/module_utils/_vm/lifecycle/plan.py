@@ -5,22 +5,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from ..._core.errors import ConflictError, NotFoundError, ValidationError
+from ..._core.errors import ConflictError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
 from ..._core.units import format_size
-from ..._libvirt.domain_status import all_statuses
-from ..._libvirt.record_store import read_store
-from .facts import read_facts
 from .install.status import RUNNING, phase_of
-from .migrated import ForgetMigrated, migrated_to
 from .spec import VmSpec
-from .state import VmState, read_domain
+from .state import VmState
 
 if TYPE_CHECKING:
     from .plan_context import PlanContext
@@ -38,64 +33,6 @@ class VmPlan(Plan):
 
             changes.unlist_foreign_volumes(host, self.object_name)
             raise
-
-
-def plan_for(host: Hypervisor, spec: VmSpec, brief: bool = False) -> Plan:
-    """Read the current state of a VM, and plan the changes to its desired state. `brief` selects summary facts."""
-    statuses = host.cached("domain statuses", lambda: all_statuses(host.connection))
-    state = read_domain(statuses[spec.name]) if spec.name in statuses else None
-    with vm_name_in_errors(spec.name):
-        plan = _plan_on(host, spec, state)
-    if spec.wait_for == "none":
-        plan.facts = read_facts(statuses.get(spec.name), state, spec.name, brief=brief)
-    return plan
-
-
-def _plan_on(host: Hypervisor, spec: VmSpec, state: VmState | None) -> Plan:
-    destination = migrated_to(host, spec.name) if state is None else ""
-    if destination and spec.state != "absent":
-        raise ValidationError(
-            f"VM '{spec.name}' was migrated to {destination}; manage it there. To create another VM with this name "
-            "here, run kvm_vm with 'state: absent' first."
-        )
-    if state is None and spec.state != "absent" and read_store(host):
-        from ..._ha.vms.records import check_not_recorded
-
-        check_not_recorded(host, spec.name)
-    forget: list[Change] = [ForgetMigrated(spec.name, destination)] if destination else []
-    if spec.state == "absent" and state is None and not _has_kept_disks(host, spec):
-        return Plan(spec.name, forget)
-    from .plan_context import PlanContext
-
-    if spec.renamed_from or (state is not None and state.record.get("rename")):
-        from .rename import plan_with_rename
-
-        plan = plan_with_rename(host, spec, state, PlanContext(host))
-    else:
-        plan = plan_vm(spec, state, PlanContext(host))
-    plan.changes += forget
-    return plan
-
-
-def _has_kept_disks(host: Hypervisor, spec: VmSpec) -> bool:
-    if not spec.remove_disks:
-        return False
-    from ..._storage.usage.kept_disks import kept_disks
-
-    return bool(kept_disks(host, spec.name))
-
-
-@contextmanager
-def vm_name_in_errors(name: str) -> Iterator[None]:
-    """Add the name of the VM to validation errors that do not contain it."""
-    try:
-        yield
-    except NotFoundError:
-        raise
-    except ValidationError as error:
-        if f"'{name}'" in str(error):
-            raise
-        raise ValidationError(f"VM '{name}': {error}") from error
 
 
 def plan_vm(spec: VmSpec, state: VmState | None, context: PlanContext) -> Plan:

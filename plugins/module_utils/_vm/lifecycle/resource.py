@@ -5,27 +5,88 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
 from ..._core.check_mode import assumed_option
-from ..._core.errors import ValidationError
+from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
 from ..._core.other_hosts import deletion_options
-from ..._core.plan import Outcome, Plan, Resource, converge, read_specs
+from ..._core.plan import Change, Outcome, Plan, Resource, converge, read_specs
 from ..._core.progress import Report
 from ..._libvirt.domain_status import all_statuses
+from ..._libvirt.record_store import read_store
 from ..._xml.domain.argument_spec import member_arguments
-from .facts import read_current_facts
+from .facts import read_current_facts, read_facts
 from .ha import with_ha
-from .plan import plan_for
+from .migrated import ForgetMigrated, migrated_to
+from .plan import plan_vm
 from .spec import VmSpec, check_list
-from .state import require_domain
+from .state import VmState, read_domain, require_domain
 
 # States without a running VM.
 _INACTIVE_STATES = ("stopped", "saved", "absent")
+
+
+def plan_for(host: Hypervisor, spec: VmSpec, brief: bool = False) -> Plan:
+    """Read the current state of a VM, and plan the changes to its desired state. `brief` selects summary facts."""
+    statuses = host.cached("domain statuses", lambda: all_statuses(host.connection))
+    state = read_domain(statuses[spec.name]) if spec.name in statuses else None
+    with vm_name_in_errors(spec.name):
+        plan = _plan_on(host, spec, state)
+    if spec.wait_for == "none":
+        plan.facts = read_facts(statuses.get(spec.name), state, spec.name, brief=brief)
+    return plan
+
+
+def _plan_on(host: Hypervisor, spec: VmSpec, state: VmState | None) -> Plan:
+    destination = migrated_to(host, spec.name) if state is None else ""
+    if destination and spec.state != "absent":
+        raise ValidationError(
+            f"VM '{spec.name}' was migrated to {destination}; manage it there. To create another VM with this name "
+            "here, run kvm_vm with 'state: absent' first."
+        )
+    if state is None and spec.state != "absent" and read_store(host):
+        from ..._ha.vms.records import check_not_recorded
+
+        check_not_recorded(host, spec.name)
+    forget: list[Change] = [ForgetMigrated(spec.name, destination)] if destination else []
+    if spec.state == "absent" and state is None and not _has_kept_disks(host, spec):
+        return Plan(spec.name, forget)
+    from .plan_context import PlanContext
+
+    if spec.renamed_from or (state is not None and state.record.get("rename")):
+        from .rename import plan_with_rename
+
+        plan = plan_with_rename(host, spec, state, PlanContext(host))
+    else:
+        plan = plan_vm(spec, state, PlanContext(host))
+    plan.changes += forget
+    return plan
+
+
+def _has_kept_disks(host: Hypervisor, spec: VmSpec) -> bool:
+    if not spec.remove_disks:
+        return False
+    from ..._storage.usage.kept_disks import kept_disks
+
+    return bool(kept_disks(host, spec.name))
+
+
+@contextmanager
+def vm_name_in_errors(name: str) -> Iterator[None]:
+    """Add the name of the VM to validation errors that do not contain it."""
+    try:
+        yield
+    except NotFoundError:
+        raise
+    except ValidationError as error:
+        if f"'{name}'" in str(error):
+            raise
+        raise ValidationError(f"VM '{name}': {error}") from error
 
 
 def needs_wait(spec: VmSpec) -> bool:

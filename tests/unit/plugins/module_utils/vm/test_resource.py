@@ -23,10 +23,11 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Outcome
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest import addresses
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.facts import read_vms
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.plan import plan_for, vm_name_in_errors
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import (
     converge_vms,
     needs_wait,
+    plan_for,
+    vm_name_in_errors,
     wait_until_ready,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
