@@ -8,6 +8,7 @@ from __future__ import annotations
 import random
 import threading
 import time
+from dataclasses import replace
 
 import pytest
 
@@ -180,13 +181,7 @@ def test_at_random_moments(lasting, fault, times, options):
         vm.io(f"write -P {number + 2} 1M 3M")
         run_with_fault(vm, fault, random.uniform(0.01, duration), options)
         vm.sh("sh", "-c", f"for marker in {MARKERS}/*; do flock $marker true; done")
-        result = vm.task(**options)
-        if fault is kill_libvirtd and "libvirt has another job for it" in result.get("msg", ""):
-            # libvirt has restored a job without its description, and has no call that ends it.
-            vm.sh("sed", "-i", "/async='backup'/d", f"/run/libvirt/qemu/{vm.name}.xml")
-            vm.sh("sh", "-c", "systemctl reset-failed; systemctl restart libvirtd")
-            result = vm.task(**options)
-        assert_success(result)
+        assert_success(vm.task(**options))
         vm.ensure(state="running")
         check_next_backup(vm, number)
         assert (vm.do(state="verified")["changed"], len(vm.files())) == (False, 2)
@@ -201,3 +196,47 @@ def test_libvirtd_is_killed_during_the_copy(saved):
     saved.wait_for_guard()
     saved.lab.disconnect(saved.host)
     assert (all(saved.reasons()), saved.leftovers()) == (True, [])
+
+
+@pytest.fixture
+def slow(saved):
+    """A directory on a file system of its own, whose writers hang while it is frozen with fsfreeze."""
+    image, directory = f"{saved.target}/slow.img", f"{saved.target}/slow"
+    saved.sh("sh", "-ec", f"mkfs.ext4 -q {image} 64M; mkdir {directory}; mount -o loop {image} {directory}")
+    saved.sh("chmod", "755", directory)
+    yield directory
+    saved.sh("sh", "-c", f"fsfreeze --unfreeze {directory}; umount -l {directory}")
+
+
+def test_libvirtd_is_killed_while_it_begins_the_job(saved, slow):
+    """libvirt hangs when it creates a scratch file. After the kill, it restores a job that no call ends."""
+    saved.create(state="running")
+    saved.back_up()
+    qemu = saved.sh("cat", f"/run/libvirt/qemu/{saved.name}.pid")
+    saved.sh("fsfreeze", "--freeze", slow)
+    wait = saved.modules.start_async(saved.host, "kvm_backup", **saved.options, scratch=slow)
+    has_begun = f"until grep -q \"async='backup'\" /run/libvirt/qemu/{saved.name}.xml; do sleep 0.1; done"
+    saved.sh("timeout", "300", "sh", "-c", has_begun)
+    saved.sh("sh", "-c", f"kill -9 $(cat /run/libvirt/qemu/driver.pid); fsfreeze --unfreeze {slow}")
+    assert wait()["failed"]
+    saved.sh("sh", "-c", f"for marker in {MARKERS}/*; do flock $marker true; done")
+    saved.lab.disconnect(saved.host)
+    assert (saved.leftovers(), saved.sh("cat", f"/run/libvirt/qemu/{saved.name}.pid")) == ([], qemu)
+    check_next_backup(saved, 1)
+    saved.snapshot("s")
+
+
+def test_target_that_hangs(saved, slow):
+    """The backup waits for its target. The guest and other tasks do not."""
+    vm = replace(saved, target=slow)
+    vm.create(state="running")
+    vm.io("write -P 1 0 4M")
+    wait = vm.start_slow_backup()
+    vm.sh("fsfreeze", "--freeze", slow)
+    vm.sh("timeout", "300", "sh", "-c", "until ps -eo stat,comm | grep -q '^D.* python'; do sleep 0.1; done")
+    vm.io("write -P 2 0 4M")
+    vm.snapshot("s")
+    assert vm.monitor("query-jobs") == []
+    vm.sh("fsfreeze", "--unfreeze", slow)
+    assert "another task has aborted the backup" in wait()["msg"]
+    assert (vm.leftovers(), all(vm.reasons())) == ([], True)

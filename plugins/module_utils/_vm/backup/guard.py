@@ -19,14 +19,18 @@ from contextlib import contextmanager, suppress
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, connect
 from ..._core.libs import libvirt
+from ..._core.locks import lock_vms
 from ..._core.wait import wait_for
 from ..._libvirt.backup_runs import end_backup_job
 from ..._libvirt.record_store import domain_with
 from ..snapshot.freeze import thaw
 from .job import is_almost_full, scratch_files
+from .lost_job import forget_lost_job
 
 FREEZING, WORKING, DONE = b"F", b"W", b"D"
 _INTERVAL, _SECONDS = 0.25, 600
+# libvirt can store a lost job once more before it is restarted.
+_RESTARTS = 3
 
 
 @contextmanager
@@ -70,17 +74,26 @@ def _guard(host: Hypervisor, uuid: str, reader: int, clean_up: Callable[[Hypervi
             phase = told
         else:
             break
+    if phase != DONE:
+        _finish(host, uuid, phase, clean_up)
+
+
+def _finish(host: Hypervisor, uuid: str, phase: bytes, clean_up: Callable[[Hypervisor], None]) -> None:
+    restarts = 0
 
     def finish() -> None:
+        nonlocal restarts
         with connect(host.uri, host.run_unchecked) as own:
             if phase == FREEZING:
                 _attempt(lambda: _thaw(own, uuid))
+            if restarts < _RESTARTS and _forget_lost_job(own, uuid):
+                restarts += 1
+                raise KvmError("the connection has ended with the daemon")
             clean_up(own)
 
-    if phase != DONE:
-        # libvirt may still work on the last call.
-        time.sleep(_INTERVAL)
-        wait_for(lambda: _attempt(finish), _SECONDS, "", interval=1)
+    # libvirt may still work on the last call.
+    time.sleep(_INTERVAL)
+    wait_for(lambda: _attempt(finish), _SECONDS, "", interval=1)
 
 
 def _attempt(function: Callable[[], None]) -> bool:
@@ -95,6 +108,13 @@ def _watch(host: Hypervisor, uuid: str) -> None:
         with connect(host.uri) as own:
             if domain := domain_with(own, uuid):
                 end_backup_job(own, domain)
+
+
+def _forget_lost_job(host: Hypervisor, uuid: str) -> bool:
+    if domain := domain_with(host, uuid):
+        with lock_vms(host, [domain.name()], False):
+            return forget_lost_job(host, domain)
+    return False
 
 
 def _thaw(host: Hypervisor, uuid: str) -> None:

@@ -28,6 +28,8 @@ from .sources import Choice
 from .transfer import Export
 
 _CHANGES = "changes"
+# libvirt stores the state of each running VM here.
+STATUS = "/run/libvirt/qemu"
 ENDED = "the VM was stopped, another task has aborted the backup, or its scratch directory was almost full"
 
 
@@ -109,7 +111,7 @@ def _check_no_job(domain: Any) -> None:
     raise KvmError(
         "libvirt has another job for it, such as a migration or the backup of another tool; wait for its end. If "
         "libvirtd was killed while it began a backup, that job never ends: delete the line with async='backup' in "
-        f"/run/libvirt/qemu/{domain.name()}.xml, and restart libvirtd or virtqemud. The VM keeps running"
+        f"{STATUS}/{domain.name()}.xml, and restart libvirtd or virtqemud. The VM keeps running"
     )
 
 
