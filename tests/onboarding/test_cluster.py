@@ -145,6 +145,9 @@ def test_retire(cluster: Cluster, run_module: Modules) -> None:
     assert shell(lab, "h3", "find /etc/pki /root/.ssh -name '*key.pem' -o -name 'id_*'") == ""
     files = "/root/.ssh/authorized_keys /etc/ssh/kvm_* /etc/ssh/ssh_config.d/* /etc/libvirt/libvirtd.conf"
     assert not re.search(r"[:=, ]h3\b|\.0\.13\b", shell(lab, "h1", f"cat {files}; nft list ruleset"))
+
+
+def test_other_hosts_work_after_a_retirement(cluster: Cluster, run_module: Modules) -> None:
     migrate(cluster, run_module, {"h1": "h2", "h2": "h1"}[cluster.vm_host()])
     job = run_job_template("retire", {"kvm_retire_host": "h3"}, cluster.inventory)
     assert (job.code, job.changed) == (0, UNCHANGED), job.output

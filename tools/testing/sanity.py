@@ -22,6 +22,11 @@ SYSTEM_PATH = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/s
 UNAVAILABLE = re.compile(r"sanity::(compile|empty-init|import|pslint|shellcheck)-python-[\d.]+ \(skipped\)")
 # The oldest Python that the collection supports on hosts.
 OLDEST = (3, 9)
+# The test `import` starts Python for each file. In the quick tier, the libraries are only imported by their plugins.
+QUICK = (
+    ("--skip-test", "import"),
+    ("--test", "import", "--exclude", "plugins/module_utils/", "--exclude", "plugins/plugin_utils/"),
+)
 GET_PIP = '''\
 """Replacement for get-pip.py that installs pip from the package index of this machine."""
 import os
@@ -109,6 +114,7 @@ def sanity(runner: Runner) -> Counts:
     with (home / "lock").open("w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         copy_tree(runner.root, of_collection(tracked(runner.root)), tree)
-        code = runner.run("sanity", command, cwd=tree, env=env)
+        runs = zip(("sanity", "sanity-import"), QUICK if runner.quick else [()])
+        code = max(runner.run(name, [*command, *options], cwd=tree, env=env) for name, options in runs)
         counts = of_junit((tree / "tests" / "output" / "junit").glob("*.xml"))
     return drop_unavailable(counts).with_exit(code, "ansible-test sanity")

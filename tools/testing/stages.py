@@ -150,6 +150,11 @@ def ha(runner: Runner) -> Counts:
     return pytest(runner, "tests/ha", *(() if runner.quick else ("-m", "not soak")), KVMOPS_LAB_NAME=LABS[1])
 
 
+def onboarding(runner: Runner) -> Counts:
+    """Run the tests on bare hosts. In the quick tier, h1 has the older release, and its VM migrates to the newer one."""
+    return pytest(runner, "tests/onboarding", **({"KVMOPS_LAB_RELEASE": "12,13"} if runner.quick else {}))
+
+
 def hosts_oldest(runner: Runner) -> Counts:
     """Run the playbooks that change hosts with the oldest ansible-core, in their tests of the quick tier."""
     total = Counts()
@@ -199,7 +204,7 @@ STAGES: dict[str, Callable[[Runner], Counts]] = {
     "sequences": tests(SEQUENCES, "-n", "2", "--dist", "loadfile"),
     "lab-reset": lab("reset"),
     "molecule": molecule,
-    "onboarding": tests("tests/onboarding"),
+    "onboarding": onboarding,
     "platforms": tests("tests/platforms"),
     "hosts-oldest": hosts_oldest,
     "lab-lifecycle": tests("tests/lab_lifecycle"),
@@ -221,6 +226,7 @@ ONLY_IN_FULL_TIER = frozenset(
         "page",
         "lab-reset",
         "molecule",
+        "platforms",
         "lab-lifecycle",
         "ha-slow",
         "vm-hosts",
