@@ -208,6 +208,15 @@ def slow(saved):
     saved.sh("sh", "-c", f"fsfreeze --unfreeze {directory}; umount -l {directory}")
 
 
+def check_recovery(vm, wait, qemu):
+    assert wait()["failed"]
+    vm.sh("sh", "-c", f"for marker in {MARKERS}/*; do flock $marker true; done")
+    vm.lab.disconnect(vm.host)
+    assert (vm.domain.state()[0], vm.leftovers(), vm.sh("cat", f"/run/libvirt/qemu/{vm.name}.pid")) == (1, [], qemu)
+    check_next_backup(vm, 1)
+    vm.snapshot("s")
+
+
 def test_libvirtd_is_killed_while_it_begins_the_job(saved, slow):
     """libvirt hangs when it creates a scratch file. After the kill, it restores a job that no call ends."""
     saved.create(state="running")
@@ -218,12 +227,18 @@ def test_libvirtd_is_killed_while_it_begins_the_job(saved, slow):
     has_begun = f"until grep -q \"async='backup'\" /run/libvirt/qemu/{saved.name}.xml; do sleep 0.1; done"
     saved.sh("timeout", "300", "sh", "-c", has_begun)
     saved.sh("sh", "-c", f"kill -9 $(cat /run/libvirt/qemu/driver.pid); fsfreeze --unfreeze {slow}")
-    assert wait()["failed"]
-    saved.sh("sh", "-c", f"for marker in {MARKERS}/*; do flock $marker true; done")
-    saved.lab.disconnect(saved.host)
-    assert (saved.leftovers(), saved.sh("cat", f"/run/libvirt/qemu/{saved.name}.pid")) == ([], qemu)
-    check_next_backup(saved, 1)
-    saved.snapshot("s")
+    check_recovery(saved, wait, qemu)
+
+
+def test_libvirtd_is_killed_before_it_stores_the_last_disk(saved):
+    """A kill rarely hits this moment, so the test removes what libvirt would not have written."""
+    saved.create(state="running")
+    saved.io("write -P 1 0 512k")
+    qemu, wait = saved.sh("cat", f"/run/libvirt/qemu/{saved.name}.pid"), saved.start_slow_backup()
+    edit = f"sed -i \"/<disk name='vdb'/s/ state='running'//\" {saved.name}.xml"
+    saved.sh("sh", "-ec", f"cd /run/libvirt/qemu; kill -STOP $(cat driver.pid); {edit}; kill -9 $(cat driver.pid)")
+    check_recovery(saved, wait, qemu)
+    assert f"Failed to load config for domain '{saved.name}'" in saved.sh("journalctl", "--unit=libvirtd")
 
 
 def test_target_that_hangs(saved, slow):

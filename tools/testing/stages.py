@@ -151,7 +151,7 @@ def ha(runner: Runner) -> Counts:
 
 
 def onboarding(runner: Runner) -> Counts:
-    """Run the tests on bare hosts. In the quick tier, h1 has the older release, and its VM migrates to the newer one."""
+    """Run the tests on bare hosts. In the quick tier, h1 has the older release, and its VM migrates to h3."""
     return pytest(runner, "tests/onboarding", **({"KVMOPS_LAB_RELEASE": "12,13"} if runner.quick else {}))
 
 

@@ -25,7 +25,7 @@ from ..._libvirt.backup_runs import end_backup_job
 from ..._libvirt.record_store import domain_with
 from ..snapshot.freeze import thaw
 from .job import is_almost_full, scratch_files
-from .lost_job import forget_lost_job
+from .libvirt_status import repair_status
 
 FREEZING, WORKING, DONE = b"F", b"W", b"D"
 _INTERVAL, _SECONDS = 0.25, 600
@@ -86,7 +86,7 @@ def _finish(host: Hypervisor, uuid: str, phase: bytes, clean_up: Callable[[Hyper
         with connect(host.uri, host.run_unchecked) as own:
             if phase == FREEZING:
                 _attempt(lambda: _thaw(own, uuid))
-            if restarts < _RESTARTS and _forget_lost_job(own, uuid):
+            if restarts < _RESTARTS and _repair_status(own, uuid):
                 restarts += 1
                 raise KvmError("the connection has ended with the daemon")
             clean_up(own)
@@ -110,10 +110,10 @@ def _watch(host: Hypervisor, uuid: str) -> None:
                 end_backup_job(own, domain)
 
 
-def _forget_lost_job(host: Hypervisor, uuid: str) -> bool:
+def _repair_status(host: Hypervisor, uuid: str) -> bool:
     if domain := domain_with(host, uuid):
         with lock_vms(host, [domain.name()], False):
-            return forget_lost_job(host, domain)
+            return repair_status(host, domain)
     return False
 
 

@@ -1,11 +1,12 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""End the job that libvirt keeps if its daemon is killed while it begins a backup.
+"""Repair the state that libvirt has stored of a VM, if its daemon was killed while it began a backup.
 
-The daemon stores that a VM has a backup job before it stores the description of that job. After a kill in between, it
-restores a job that no call ends, and refuses backups, migrations, and snapshots until the VM is stopped. Only a daemon
-that starts without the entry forgets it. Source: qemuBackupBegin and qemuProcessRecoverJob in libvirt.
+The daemon stores a backup job in steps: that it exists, its description, and the state of each disk. Without the
+description, it restores a job that no call ends, and refuses backups, migrations, and snapshots. Without a state, it
+cannot read its file, and takes the running VM for a stopped one. It only reads the file again when it starts.
+Source: qemuBackupBegin and qemuProcessRecoverJob in libvirt.
 """
 
 from __future__ import annotations
@@ -19,19 +20,20 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.wait import wait_for
 from ..._libvirt.backup_runs import marker_of
-from ..._system.files import WriteFile
+from ..._system.files import WriteFile, read_text
 from ..._xml.xml import parse_xml, remove_all, to_xml
 from .job import STATUS, scratch_files
 
 # The daemon that runs the VMs writes this file when it starts.
 _DAEMON = Path(STATUS, "driver.pid")
 _LOST = "job[@async='backup'][not(../backups)]"
+_WITHOUT_STATE = "backups/domainbackup/disks/disk[@backup='yes'][not(@state)]"
 # For the jobs of other VMs, whose backups the same kill has interrupted.
 _SECONDS = 60
 
 
-def forget_lost_job(host: Hypervisor, domain: Any) -> bool:
-    """Restart the daemon without the lost job of a locked VM, and return whether it was restarted.
+def repair_status(host: Hypervisor, domain: Any) -> bool:
+    """Restart the daemon with a repaired state of a locked VM, and return whether it was restarted.
 
     This only happens if the daemon has started after the job of this backup, and while no other VM has a job.
     """
@@ -46,6 +48,8 @@ def forget_lost_job(host: Hypervisor, domain: Any) -> bool:
         if not host.run_unchecked(["systemctl", "reset-failed", unit])[0]:
             status = _status(domain)
             remove_all(status, _LOST)
+            for disk in status.xpath(_WITHOUT_STATE):
+                disk.set("state", "running")
             WriteFile(f"{STATUS}/{domain.name()}.xml", "", to_xml(status), mode=0o600).apply(host)
             host.run(["systemctl", "restart", unit])
             return True
@@ -53,7 +57,7 @@ def forget_lost_job(host: Hypervisor, domain: Any) -> bool:
 
 
 def _status(domain: Any) -> Any:
-    return parse_xml(Path(STATUS, f"{domain.name()}.xml").read_bytes())
+    return parse_xml(read_text(f"{STATUS}/{domain.name()}.xml") or "<stopped/>")
 
 
 def _has_job(domain: Any) -> bool:
@@ -64,7 +68,7 @@ def _has_job(domain: Any) -> bool:
 
 
 def _is_lost(domain: Any) -> bool:
-    return _has_job(domain) and bool(_status(domain).xpath(_LOST))
+    return bool(_status(domain).xpath(_LOST if _has_job(domain) else _WITHOUT_STATE))
 
 
 def _is_idle(host: Hypervisor) -> bool:
