@@ -114,11 +114,18 @@ def _with_path(vm: str, drive: DeviceSpec, current: Any, context: PlanContext) -
 
 def check_free_name(vm: str, pool: str, name: str, context: PlanContext) -> None:
     """Raise ValidationError if a volume with this name already exists and is not deleted before."""
-    if is_taken(pool, name, context):
+    if not is_taken(pool, name, context):
+        return
+    problem = f"VM '{vm}': volume '{name}' already exists in pool '{pool}'"
+    volume = context.volume(pool, name)
+    if volume and vm in context.use_of(volume.path, vm).users:
         raise ValidationError(
-            f"VM '{vm}': volume '{name}' already exists in pool '{pool}' but is not attached to this VM; attach it "
-            "with 'volume' and 'pool', or delete it with kvm_volume."
+            f"{problem}, and this VM uses it. If another tool has attached it, the disk has lost its name; set its "
+            f"'target' to the one that 'virsh domblklist {vm}' shows, such as vdb."
         )
+    raise ValidationError(
+        f"{problem} but is not attached to this VM; attach it with 'volume' and 'pool', or delete it with kvm_volume."
+    )
 
 
 def check_space(vm: str, pool: str, need: int, context: PlanContext) -> None:

@@ -191,6 +191,12 @@ INVALID: list[tuple[VmState, FakePlanContext, dict[str, Any], str]] = [
     (state(ROOT), DISK_CONTEXT, {"disks": [{"volume": "x", "pool": "default"}]}, "disk root has volume root, not x"),
     (state(ROOT), FakePlanContext(), {"disks": [{"size": "2GiB"}]}, "/pool/root of disk root is not in an active pool"),
     (state(ROOT), DISK_CONTEXT, {"disks": [{}, {"name": "b"}]}, "disk b: 'size' is required"),
+    (
+        state(ROOT + UNNAMED_DISK.replace("/pool/root", "/pool/web01-b.qcow2").replace("vda", "vdb")),
+        FakePlanContext(volumes=(volume("web01-b.qcow2"),), used_by={"/pool/web01-b.qcow2": ["web01"]}),
+        {"disks": [{}, {"name": "b", "size": "1GiB"}]},
+        "and this VM uses it. If another tool has attached it, the disk has lost its name; set its 'target'",
+    ),
     (state(NIC), DISK_CONTEXT, {"nics": [{"network": "none"}]}, "Network 'none' does not exist"),
     (state(NIC), DISK_CONTEXT, {"nics": [{"name": "lan", "network": "none"}]}, "Network 'none' does not exist"),
     (
