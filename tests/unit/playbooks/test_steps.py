@@ -16,7 +16,7 @@ from tools.bootstrap import OLDEST_VENV, ROOT
 
 
 @pytest.mark.parametrize("programs", [OLDEST_VENV / "bin", Path(sys.executable).parent], ids=["oldest", "newest"])
-def test_step_of_some_hosts_can_import_tasks(programs, tmp_path):
+def test_step_of_some_hosts_can_import_tasks_and_have_steps(programs, tmp_path):
     step = {
         "file": str(ROOT / "playbooks/tasks/steps/some_hosts.yml"),
         "own_file": f"{tmp_path}/step.yml",
@@ -25,7 +25,8 @@ def test_step_of_some_hosts_can_import_tasks(programs, tmp_path):
     include = {"include_tasks": "{{ item.file }}", "loop": [step], "vars": {"__kvm_step": "{{ item }}"}}
     files = {
         "play": [{"hosts": "all", "gather_facts": False, "tasks": [include]}],
-        "step": [{"import_tasks": "imported.yml"}],
+        "step": [{"import_tasks": "imported.yml"}, {**include, "loop": [{"file": f"{tmp_path}/inner.yml"}]}],
+        "inner": [],
         "imported": [{"debug": {"msg": "ran on {{ inventory_hostname }}"}}],
     }
     for name, content in files.items():
@@ -33,3 +34,4 @@ def test_step_of_some_hosts_can_import_tasks(programs, tmp_path):
     command = [programs / "ansible-playbook", "-i", "a,b", "play.yml"]
     run = subprocess.run(command, cwd=tmp_path, input="", capture_output=True, text=True, check=False)
     assert (run.returncode, "ran on a" in run.stdout, "ran on b" in run.stdout) == (0, False, True), run.stderr
+    assert "Templating the path" not in run.stderr
