@@ -19,6 +19,11 @@ from .text import printable
 Spec = Mapping[str, Mapping[str, Any]]
 
 _MAX_LISTED = 12
+# States of other tools. By their spelling, "started" would suggest "restarted", and "deleted" would suggest "reverted".
+_SYNONYMS = {
+    **dict.fromkeys(("start", "started"), "running"),
+    **dict.fromkeys(("delete", "deleted", "remove", "removed"), "absent"),
+}
 # Minimum and maximum of common options.
 _RANGES = {
     "timeout": (0, 7 * 24 * 3600),
@@ -77,7 +82,8 @@ def suggestion(name: str, choices: Collection[str]) -> str:
     """Return a hint for an unknown name: the most similar choice, or all choices if there are few."""
     import difflib
 
-    similar = difflib.get_close_matches(name, choices, n=1)
+    synonym = _SYNONYMS.get(name.lower(), name)
+    similar = [synonym] if synonym in choices else difflib.get_close_matches(name, choices, n=1)
     if similar:
         return f"did you mean '{similar[0]}'?"
     return f"choose from {', '.join(choices)}." if len(choices) <= _MAX_LISTED else "ansible-doc lists the options."

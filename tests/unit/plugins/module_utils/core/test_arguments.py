@@ -66,3 +66,9 @@ def test_message_for_an_invalid_argument(arguments: dict[str, Any], message: str
 @pytest.mark.parametrize("arguments", VALID)
 def test_values_that_ansible_converts_are_valid(arguments: dict[str, Any]) -> None:
     assert argument_error(SPEC, arguments) is None
+
+
+@pytest.mark.parametrize(("state", "meant"), [("started", "running"), ("Start", "running"), ("deleted", "absent")])
+def test_state_of_other_modules_suggests_the_same_meaning(state: str, meant: str) -> None:
+    spec = {"state": {"choices": ["absent", "running", "restarted", "reverted"]}}
+    assert argument_error(spec, {"state": state}) == f"state '{state}' is not supported; did you mean '{meant}'?"
