@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-from ...module_utils._core.errors import ValidationError
 from . import evacuation, scheduling
 from .moves import Move, check_steps, choose, routes
 from .picture import Cluster, words_of
@@ -24,12 +23,12 @@ def _moves(cluster: Cluster) -> dict[str, Move]:
     selector = play_selector(cluster) if settings["select"] else play_selector(cluster, bare=())
     wanted = words_of(settings["destinations"])
     unknown = [name for name in wanted if cluster.play.get(name) is None]
-    if unknown or not wanted or not selector.words(selection):
-        raise ValidationError(
-            "Set host_maintenance_vms and host_maintenance_destinations (kvm_select and kvm_migrate_destination for "
-            f"the playbooks) to existing VMs and reachable hosts. Not found: {', '.join(unknown) or 'an empty list'}. "
-            "Nothing was changed."
-        )
+    if not selector.words(selection):
+        refuse(["Set kvm_select (host_maintenance_vms for the role) to the VMs to migrate."])
+    if unknown or not wanted:
+        problem = f"Not found: {', '.join(unknown)}." if unknown else "The migration has no destination."
+        variable = "kvm_migrate_destination (host_maintenance_destinations for the role)"
+        refuse([f"{problem} Set {variable} to one or more of: {', '.join(cluster.hosts)}."])
     selected = names_by_host(cluster, selector.select(selection, label))
     departed = {name for names in selected.values() for name in names}
     targets = [name for name in wanted if name in cluster.hosts and not cluster.hosts[name].in_maintenance]

@@ -143,3 +143,5 @@ def test_migration_of_selected_vms():
         migrated(None, select="a")
     with pytest.raises(ValidationError, match="Not found: h9"):
         migrated("a", "h2,h9")
+    with pytest.raises(ValidationError, match=r"no destination\. Set kvm_migrate_destination .* of: h1, h2, h3\."):
+        migrated("a", "")
