@@ -29,7 +29,8 @@ from ..._xml.domain.metadata import read_metadata
 from ..._xml.domain.properties.domain_properties import DomainProperties
 from ..._xml.fields import Element, PropertyChange, format_value
 from ..._xml.xml import remove_all, to_xml
-from .changes import AttachLive, DetachLive, UpdateLive, write_metadata
+from .changes import write_metadata
+from .live_changes import AttachLive, DetachLive, UpdateLive
 from .state import VmState, require_domain
 
 

@@ -25,7 +25,8 @@ from ..._xml.domain.devices.interface import Interface, mac_of
 from ..._xml.domain.metadata import edit_metadata, read_metadata
 from ..._xml.domain.properties.vcpus_memory import MemorySize, same_memory, vcpus_of
 from ..._xml.xml import parse_xml, remove_element
-from .changes import AttachLive, Configure, DefineVm, DeleteIncompleteVm, DetachLive, SetMetadata, Undefine, UpdateLive
+from .changes import Configure, DefineVm, DeleteIncompleteVm, SetMetadata, Undefine
+from .live_changes import AttachLive, DetachLive, UpdateLive
 from .plan_context import PlanContext
 from .rebuild import ReplaceRootDisk
 from .state import VmState, read_domain

@@ -17,14 +17,17 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Change
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle import changes
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import (
-    AttachLive,
     Configure,
     DefineVm,
-    DetachLive,
     SetAutostart,
     SetMetadata,
     Undefine,
     WriteSeed,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_changes import (
+    AttachLive,
+    DetachLive,
+    live_aliases,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.power import (
     PowerOff,
@@ -202,7 +205,7 @@ def test_detach_waits_until_the_guest_releases_the_device(
 
 def test_live_aliases_ignore_the_configuration() -> None:
     vm = FakeLibvirtObject(isActive=1, XMLDesc=lambda flags: ATTACHED if flags & INACTIVE else DETACHED)
-    assert changes.live_aliases(vm) == {"ua-e"}
+    assert live_aliases(vm) == {"ua-e"}
 
 
 NO_SNAPSHOTS = {"hasManagedSaveImage": 0, "snapshotNum": 0, "listAllCheckpoints": [], "XMLDesc": "<domain/>"}

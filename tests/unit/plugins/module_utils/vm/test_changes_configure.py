@@ -11,7 +11,8 @@ from typing import Any
 import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import AttachLive, Configure
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import Configure
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_changes import AttachLive
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 

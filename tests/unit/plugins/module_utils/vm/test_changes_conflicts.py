@@ -19,8 +19,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.domain_
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import (
     DeleteIncompleteVm,
     Undefine,
-    live_aliases,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_changes import live_aliases
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.power import (
     PowerTransition,
     Shutdown,

@@ -12,7 +12,7 @@ from typing import Any
 import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import UpdateLive
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_changes import UpdateLive
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_update import (
     LiveUpdatePlan,
     plan_live,

@@ -14,7 +14,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import ResizeVolume
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import VolumeState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import AttachLive
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_changes import AttachLive
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
