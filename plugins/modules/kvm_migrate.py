@@ -140,7 +140,8 @@ options:
           - Name of the disk as in O(kvmops.datacenter.kvm_vm#module:disks), or its target, such as V(vda).
           - If not set, the entry applies to all movable disks that no other entry names.
           - Only disks on volumes of active pools can be moved. Disks that are read-only, C(shareable), C(transient),
-            encrypted, or on a server are not supported, and neither are disks of VMs with snapshots or checkpoints.
+            encrypted, or on a server are not supported, and neither are disks of VMs with snapshots or with
+            checkpoints of other tools.
         type: str
       pool:
         description:
