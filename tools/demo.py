@@ -124,7 +124,7 @@ def check_reachable(expected: set[str], reachable: set[str]) -> None:
 def show_report(demo: Demo, playbook: str) -> None:
     """Show the report, and write its page. The demo runs as root, so the page is made readable for the browser."""
     PAGE.parent.mkdir(parents=True, exist_ok=True)
-    variables = json.dumps({"kvm_report_dir": str(PAGE.parent)})
+    variables = json.dumps({"kvm_report_dest": str(PAGE.parent)})
     demo.step(
         "Show the report", [playbook, "-i", f"{INVENTORY}/hosts.yml", "kvmops.datacenter.report", "-e", variables]
     )

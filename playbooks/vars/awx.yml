@@ -197,7 +197,7 @@ __awx_job_templates:
   upgrade:
     description: Update the packages of the hosts, one host after the other.
     survey:
-      kvm_upgrade_hosts: { question_name: Only these hosts, type: multiselect, choices: "{{ groups.kvm_hosts }}" }
+      kvm_only_hosts: { question_name: Only these hosts, type: multiselect, choices: "{{ groups.kvm_hosts }}" }
       kvm_upgrade_packages: { question_name: "Only these packages, such as qemu* (separated by commas)", type: text }
       kvm_upgrade_reboot: { question_name: Reboot, type: multiplechoice, choices: [if_needed, always, never] }
   wait:

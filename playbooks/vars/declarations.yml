@@ -145,7 +145,7 @@ selection:
     description: Earlier name of `kvm_select` for the playbook `snapshot`.
     type: raw
   kvm_only_hosts:
-    description: Hosts for the playbook `report`.
+    description: Hosts for the playbooks `report` and `upgrade`, by name or pattern, instead of all.
     type: raw
 
 power:
@@ -321,11 +321,11 @@ consoles:
     default: ~/.cache/kvmops/consoles
 
 report:
-  kvm_report_dir:
+  kvm_report_dest:
     description: Directory on the control node for the files of the [report](report.md). With only `kvm_report_formats`, it is `~/.cache/kvmops/report`.
     type: str
   kvm_report_formats:
-    description: 'The files to write: `text`, `json`, `csv`, and `html`. With only `kvm_report_dir`, all are written.'
+    description: 'The files to write: `text`, `json`, `csv`, and `html`. With only `kvm_report_dest`, all are written.'
     type: raw
   kvm_report_drift:
     description: Add the [drift](drift.md) to the report. This takes as long as the playbook `site` in check mode.
@@ -364,7 +364,7 @@ adopt:
     description: Directory on the control node to which the playbook `adopt` writes the inventory.
     type: str
     default: adopted
-  kvm_adopt_force:
+  kvm_adopt_overwrite:
     description: 'Playbook `adopt`: also replace files that were edited. A backup stays next to them.'
     type: bool
     default: false

@@ -38,7 +38,7 @@ cluster_networking_diagram: "{{ kvm_network_diagram | default('') }}"
 cluster_networking_uri: "{{ kvm_uri | default(omit) }}"
 
 cluster_upgrade_hosts: "{{ __kvm_members }}"
-cluster_upgrade_only: "{{ kvm_upgrade_hosts | default([]) }}"
+cluster_upgrade_only: "{{ kvm_only_hosts | default([]) }}"
 cluster_upgrade_packages: "{{ kvm_upgrade_packages | default([]) }}"
 cluster_upgrade_reboot: "{{ kvm_upgrade_reboot | default('if_needed') }}"
 cluster_upgrade_refresh: "{{ kvm_upgrade_refresh | default(true) }}"

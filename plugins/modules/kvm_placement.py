@@ -448,7 +448,7 @@ options:
         description:
           - Bandwidth in KiB per second.
         type: int
-      warn_at:
+      usage_warning_percent:
         description:
           - Percentage of a limit from which there is a warning.
         type: int

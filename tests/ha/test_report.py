@@ -18,7 +18,7 @@ DEAD = {"ansible_port": "{{ 1 if inventory_hostname == 'h1' else 22 }}"}
 @pytest.fixture
 def report(cluster, tmp_path):
     def run(code=0, **variables):
-        cluster.play("report", {"kvm_report_dir": str(tmp_path), "kvm_report_formats": "json", **variables}, code=code)
+        cluster.play("report", {"kvm_report_dest": str(tmp_path), "kvm_report_formats": "json", **variables}, code=code)
         found = json.loads((tmp_path / "report.json").read_text())
         (tmp_path / "report.json").unlink()
         return found, {(each["kind"], each["object"]): each["parameters"] for each in found["findings"]}

@@ -91,7 +91,7 @@ def test_selected_hosts_are_rebooted(cluster, updates):
     with writing(cluster, "h2"):
         old, version, boots = updates.versions(QEMU)[0], updates.republish(QEMU), cluster.boots()
         updates.publish("2")
-        assert "h1: not updated: it is not in kvm_upgrade_hosts" in text(run(cluster, SELECTED))
+        assert "h1: not updated: it is not in kvm_only_hosts" in text(run(cluster, SELECTED))
         assert (updates.versions(QEMU), updates.versions()) == ([old, version, version], ["1"] * 3)
         assert [host for host in boots if boots[host] != cluster.boots()[host]] == ["h2", "h3"]
         updates.install(QEMU, hosts=["h1"])
@@ -100,7 +100,7 @@ def test_selected_hosts_are_rebooted(cluster, updates):
 def test_update_of_the_cluster_software_ends_with_a_reboot(cluster, updates):
     with writing(cluster, "h3"):
         versions = {name: updates.republish(name) for name in ("corosync", "pacemaker")}
-        output = text(run(cluster, UPGRADE, kvm_upgrade_hosts="h3"))
+        output = text(run(cluster, UPGRADE, kvm_only_hosts="h3"))
         assert "packages on h3: update corosync, pacemaker; reboot (corosync, pacemaker)" in output
         assert {name: updates.versions(name)[2] for name in versions} == versions
 
@@ -116,7 +116,7 @@ def test_host_that_does_not_come_back_stops_the_run(cluster, updates):
         updates.shell("h1", "rm /etc/ssh/sshd_not_to_be_run; systemctl restart ssh.service")
     assert "h1 has not come back from its reboot" in text(result)
     assert (updates.versions(), updates.has("h1", HOOK)) == (["2", "1", "1"], True)
-    run(cluster, UPGRADE, kvm_upgrade_hosts="h1")
+    run(cluster, UPGRADE, kvm_only_hosts="h1")
     assert not updates.has("h1", HOOK)
 
 
@@ -133,7 +133,7 @@ def kill(cluster, is_reached, variables):
 
 
 def test_each_run_continues_where_the_last_one_was_killed(cluster, updates):
-    variables = {"kvm_upgrade_packages": PREFIX, "kvm_upgrade_hosts": "h1,h2"}
+    variables = {"kvm_upgrade_packages": PREFIX, "kvm_only_hosts": "h1,h2"}
     with writing(cluster, "h1") as (writer,):
         updates.publish("2")
         updates.shell("h1", f"touch {BLOCK} {WANTS_REBOOT}")

@@ -126,7 +126,7 @@ def test_edits_are_applied_and_kept(project: Cluster) -> None:
     assert "h2.yml was edited, and is kept" in project.run(ADOPT, 2)
     assert file.read_text() == edited
     file.write_text(f"{edited}# mine\n")
-    project.run(f"{ADOPT} -e kvm_adopt_force=true")
+    project.run(f"{ADOPT} -e kvm_adopt_overwrite=true")
     assert "# mine" not in file.read_text()
     assert [name[-1] for name, text in files(project).items() if "# mine" in text] == ["~"]
 

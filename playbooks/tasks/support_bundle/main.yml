@@ -11,7 +11,7 @@
     - name: Write the report
       ansible.builtin.import_tasks: ../report/main.yml
       vars:
-        kvm_report_dir: "{{ __kvm_bundle.staging }}/report"
+        kvm_report_dest: "{{ __kvm_bundle.staging }}/report"
         kvm_report_formats: [text, json]
         kvm_report_screenshots: false
   rescue:

@@ -80,10 +80,12 @@ def _vms(host: Reader, state: Facts, listed: Collection[str]) -> tuple[list[Entr
 
 def plan_adoption(cluster: Cluster) -> Plan:
     """Return the files to write. Edited files, and those of hosts that have not answered, are kept."""
-    group, force = cluster.settings["cluster"], cluster.settings["adopt_force"]
+    group, overwrite = cluster.settings["cluster"], cluster.settings["adopt_overwrite"]
     directory = _directory(cluster.settings["adopt_dest"])
     files = {name: File.read(directory, name) for name in cluster.members}
-    kept = {name: file for name, file in files.items() if name not in cluster.hosts or (file.is_edited and not force)}
+    kept = {
+        name: file for name, file in files.items() if name not in cluster.hosts or (file.is_edited and not overwrite)
+    }
     lists = {name: file.vm_names(group, name) for name, file in kept.items()}
     owners = {vm: name for name, vms in lists.items() for vm in vms or ()}
     guests = _guests_of_kept_hosts(cluster, files, kept)
@@ -93,11 +95,11 @@ def plan_adoption(cluster: Cluster) -> Plan:
     errors: dict[str, str] = {}
 
     def write(host: str, file: File, text: str) -> None:
-        if file.is_edited and not force:
+        if file.is_edited and not overwrite:
             if not file.began_as(text):
                 errors[host] = (
-                    f"{file.path} was edited, and is kept; set kvm_adopt_force to true to replace it, or write to "
-                    "another kvm_adopt_dest and compare."
+                    f"{file.path} was edited, and is kept; set kvm_adopt_overwrite to true to replace it, or write "
+                    "to another kvm_adopt_dest and compare."
                 )
         elif file.text != text:
             values = {"path": str(file.path), "text": text, "mode": f"{file.mode:04o}", "backup": file.is_edited}

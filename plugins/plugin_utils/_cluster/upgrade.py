@@ -111,7 +111,7 @@ def _problems(cluster: Cluster) -> Iterator[str]:
     check_is_on(cluster, *words_of(cluster.settings["only"]))
     for word in words_of(cluster.settings["only"]):
         if not any(name == word or fnmatchcase(name, word) for name in (*cluster.play, *cluster.members, *cluster.off)):
-            yield f"kvm_upgrade_hosts: no host matches '{word}'; choose from {', '.join(cluster.play)}."
+            yield f"kvm_only_hosts: no host matches '{word}'; choose from {', '.join(cluster.play)}."
     unknown = [set(_found(host)["unknown"]) for host in hosts if "unknown" in _found(host)]
     for word in sorted(set.intersection(*unknown)) if unknown else ():
         yield f"kvm_upgrade_packages: no installed package matches '{word}'; correct the name."
@@ -232,7 +232,7 @@ def _remarks(cluster: Cluster, name: str) -> Iterator[tuple[str, str]]:
     host = cluster.hosts[name]
     found, before = _found(host), host.results["before"].get("update") or {}
     if "updates" not in before:
-        yield name, f"not updated: {'it is not in kvm_upgrade_hosts' if before else 'kvm_manage_hosts is false'}"
+        yield name, f"not updated: {'it is not in kvm_only_hosts' if before else 'kvm_manage_hosts is false'}"
     if before.get("kept"):
         yield name, f"kept back, because they are held or would remove packages: {', '.join(before['kept'])}"
     # Check mode has left the host as it was. A real run would reboot it, and move its VMs.

@@ -20,13 +20,13 @@ _RESOURCES = ("vms", "vcpus", *_SIZES, "bandwidth")
 
 
 class Limit(NamedTuple):
-    """One resource of a quota. `key` is project or owner. `warn_at` and `grace` are percentages."""
+    """One resource of a quota. `key` is project or owner. `grace` is a percentage."""
 
     key: str
     name: str
     resource: str
     limit: int
-    warn_at: int
+    usage_warning_percent: int
     grace: int
 
     @property
@@ -57,7 +57,7 @@ class Limit(NamedTuple):
 
     def warning(self, used: int, total: int) -> str:
         """Return the warning if `total` reaches the threshold, or ""."""
-        if not total or 100 * total < self.limit * self.warn_at:
+        if not total or 100 * total < self.limit * self.usage_warning_percent:
             return ""
         return f"{self.described(used, total)}, which is {'above' if total > self.limit else 'near'} the limit."
 
@@ -79,7 +79,7 @@ def limits_of(quotas: Sequence[Entry]) -> Iterator[Limit]:
         if len(keys) != 1:
             raise ValidationError("Each quota needs either project or owner; set one of them.")
         with named(f"Quota of {keys[0]} '{quota[keys[0]]}'"):
-            margins = number_of(quota, "warn_at", 80, 0, 100), number_of(quota, "grace", 0, 0, 1000)
+            margins = number_of(quota, "usage_warning_percent", 80, 0, 100), number_of(quota, "grace", 0, 0, 1000)
             for name in (name for name in _RESOURCES if quota.get(name) is not None):
                 limit = size_of(quota[name], name) if name in _SIZES else number_of(quota, name, 0, 0)
                 yield Limit(keys[0], quota[keys[0]], name, limit, *margins)

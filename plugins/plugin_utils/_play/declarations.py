@@ -33,6 +33,8 @@ _MIN_SIMILARITY = 0.8
 _GUEST_VARIABLES = ("kvm_template",)
 # Many inventories have their own variables with these prefixes, such as monitoring_host.
 _COMMON_PREFIXES = ("backup", "monitoring")
+# Names that users guess, and the variables that they mean. If the first were ignored, all hosts would be updated.
+_GUESSES = {PLAYBOOKS: {"upgrade_hosts": "only_hosts", "report_dir": "report_dest"}}
 
 
 def roles() -> list[str]:
@@ -83,11 +85,12 @@ def misspelled_variables(names: Collection[str]) -> Iterator[tuple[str, str]]:
     allowed = (*deprecated.VARIABLES, *(_GUEST_VARIABLES if "kvm_uuid" in names else ()))
     of_roles = {role: role_options(role) for role in roles() if role not in _COMMON_PREFIXES}
     for prefix, options in {PLAYBOOKS: inventory_options(), **of_roles}.items():
-        known = [name.removeprefix(f"{prefix}_") for name in options]
+        guesses = _GUESSES.get(prefix, {})
+        known = [*(name.removeprefix(f"{prefix}_") for name in options), *guesses]
         for name in sorted(name for name in names if name.startswith(f"{prefix}_")):
             if name not in options and name not in allowed:
                 similar = difflib.get_close_matches(name.removeprefix(f"{prefix}_"), known, 1, _MIN_SIMILARITY)
-                yield from ((name, f"{prefix}_{match}") for match in similar)
+                yield from ((name, f"{prefix}_{guesses.get(match, match)}") for match in similar)
 
 
 def variable_errors(names: Collection[str]) -> list[str]:

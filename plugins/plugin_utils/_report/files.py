@@ -55,7 +55,7 @@ def write_files(
             if isinstance(cause, OSError)
             else ""
         )
-        return paths, f"kvm_report_dir {reason}." if reason else str(error)
+        return paths, f"kvm_report_dest {reason}." if reason else str(error)
     return paths, ""
 
 

@@ -44,8 +44,8 @@ def read_options(settings: Facts) -> Options:
     for name, (least, most) in _RANGES.items():
         if not least <= numbers[name] <= most:
             raise ValidationError(f"kvm_report_{name} {numbers[name]} is out of range; set {least} to {most}.")
-    formats = tuple(name for name in FORMATS if name in words or (settings["report_dir"] and not words))
+    formats = tuple(name for name in FORMATS if name in words or (settings["report_dest"] and not words))
     screenshots = settings["report_screenshots"] and not {"json", "html"}.isdisjoint(formats)
     # Ansible would look next to the playbook, which is inside the collection.
-    directory = os.path.abspath(os.path.expanduser(settings["report_dir"] or _DIRECTORY))
+    directory = os.path.abspath(os.path.expanduser(settings["report_dest"] or _DIRECTORY))
     return Options(formats, directory, screenshots, settings["select"] or "all", **numbers)

@@ -13,7 +13,7 @@ argument_specs:
       cluster_upgrade_only:
         description:
           - Names or patterns of the hosts to update, instead of all. The others still take VMs.
-          - Inventory variable C(kvm_upgrade_hosts).
+          - Inventory variable C(kvm_only_hosts).
         type: list
         elements: str
         default: []

@@ -283,7 +283,7 @@ def test_evacuate(jobs: Jobs, domain: Any) -> None:
 def test_upgrade(jobs: Jobs, lab: Lab) -> None:
     with update_source(lab, [SECOND]) as updates:
         updates.publish("2")
-        answers = {"kvm_upgrade_hosts": [SECOND], "kvm_upgrade_packages": "t-upgrade*", "kvm_upgrade_reboot": "never"}
+        answers = {"kvm_only_hosts": [SECOND], "kvm_upgrade_packages": "t-upgrade*", "kvm_upgrade_reboot": "never"}
         jobs.run("upgrade", answers, SECOND)
         assert updates.versions() == ["2"]
 

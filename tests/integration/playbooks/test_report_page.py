@@ -35,7 +35,7 @@ def files(lab, run_module, prepared_host, tmp_path_factory):
         Vm(lab, run_module, "h2", f"{PREFIX}stopped").ensure(**small, state="stopped")
         for host in HOSTS:
             sample(lab, host)
-        run = play("report", {"kvm_report_dir": str(directory)}, f"--limit={','.join(HOSTS)}")
+        run = play("report", {"kvm_report_dest": str(directory)}, f"--limit={','.join(HOSTS)}")
         assert run.code == 0, run.output
     return directory
 

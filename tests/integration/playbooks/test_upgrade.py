@@ -160,7 +160,7 @@ def test_clusters_are_checked_before_any_is_updated(updates, lab, tmp_path):
 
 
 def test_wrong_names_and_sources(updates):
-    output = text(upgrade(code=2, kvm_upgrade_hosts="h2,h33", kvm_upgrade_packages="qeum*"))
+    output = text(upgrade(code=2, kvm_only_hosts="h2,h33", kvm_upgrade_packages="qeum*"))
     assert "no host matches 'h33'" in output
     assert "no installed package matches 'qeum*'" in output
     (updates.folder / "Packages").unlink()

@@ -25,6 +25,8 @@ ROOT = Path(__file__).resolve().parents[4]
         ("kvm_network", "kvm_networks"),
         ("kvm_template", "kvm_templates"),
         ("kvm_defaults", "kvm_vm_defaults"),
+        ("kvm_upgrade_host", "kvm_only_hosts"),
+        ("kvm_report_dir", "kvm_report_dest"),
         ("vm_fleet_paralel", "vm_fleet_parallel"),
         ("storage_chek", "storage_check"),
         ("template_library_catalogs", "template_library_catalog"),

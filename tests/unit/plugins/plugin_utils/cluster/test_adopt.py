@@ -131,7 +131,7 @@ def test_edited_file_is_kept_and_keeps_its_vms(tmp_path):
     moved = {"h1": [], "h2": ["007", "new"]}
     written, plan = adopt(tmp_path, moved)
     assert (written, plan.steps[-1]["hosts"], listed(tmp_path, "h2")) == (["h2"], ["h1"], {"new"})
-    written, plan = adopt(tmp_path, moved, adopt_force=True)
+    written, plan = adopt(tmp_path, moved, adopt_overwrite=True)
     assert (written, listed(tmp_path, "h2")) == (["h1", "h2"], {"007", "new"})
     assert [plan.parts[host]["files"][0]["backup"] for host in moved] == [True, False]
 
@@ -145,7 +145,7 @@ def test_vm_that_moves_to_a_host_with_an_edited_file_stays_listed(tmp_path):
 
 def test_dead_host_stays_in_the_inventory(tmp_path):
     adopt(tmp_path, {"h1": ["a"], "h2": ["b"]})
-    written, plan = adopt(tmp_path, {"h1": ["a"]}, adopt_force=True)
+    written, plan = adopt(tmp_path, {"h1": ["a"]}, adopt_overwrite=True)
     assert written == []
     assert plan.notes == [
         "h2: not read, see above. Its earlier file is kept.",

@@ -37,9 +37,9 @@ def tables(report):
     ("variables", "formats"),
     [
         ({}, ()),
-        ({"report_dir": "out"}, FORMATS),
+        ({"report_dest": "out"}, FORMATS),
         ({"report_formats": "HTML, json"}, ("json", "html")),
-        ({"report_formats": ["csv", "csv"], "report_dir": "out"}, ("csv",)),
+        ({"report_formats": ["csv", "csv"], "report_dest": "out"}, ("csv",)),
     ],
 )
 def test_formats(variables, formats):
@@ -48,7 +48,7 @@ def test_formats(variables, formats):
 
 def test_directory_is_relative_to_that_of_the_user(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    assert read_options(settings(report_dir="out")).directory == str(tmp_path / "out")
+    assert read_options(settings(report_dest="out")).directory == str(tmp_path / "out")
 
 
 @pytest.mark.parametrize("variable", [{"report_formats": "pdf"}, {"report_timeout": 0}, {"report_pool_percent": 101}])
