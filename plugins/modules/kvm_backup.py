@@ -28,6 +28,7 @@ options:
       - With O(state=verified) and O(state=pruned), the default is all VMs in the target.
     type: list
     elements: str
+    aliases: [name]
   target:
     description:
       - Directory with the backups, or the name of a pool of files. It must exist. If C(/etc/fstab), a mount unit, or a
@@ -36,7 +37,7 @@ options:
     required: true
   state:
     description:
-      - V(present) creates a backup, and then applies O(keep). Without O(older_than), each run creates one.
+      - V(present) creates a backup, and then applies O(keep). Without O(if_older_than), each run creates one.
       - V(verified) compares the checksums of all files, and fails if a backup is damaged. Such a backup is marked, so
         that the next one is not based on it.
       - V(restored) restores a backup. It writes to new volumes, and only if all checksums match.
@@ -52,7 +53,7 @@ options:
   max_increments:
     description: Number of increments after which a disk gets a full backup again, from 0 to 200. The default is 30.
     type: int
-  older_than:
+  if_older_than:
     description: Only create a backup if the last good one is older than this, such as V(90m), V(20h), or V(7d).
     type: str
   exclude_disks:
@@ -180,7 +181,10 @@ EXAMPLES = r"""
 
 RETURN = r"""
 vms:
-  description: The VMs that have not failed.
+  description:
+    - The VMs that have not failed.
+    - Except with O(state=restored), each also has the keys of RV(kvmops.datacenter.kvm_backup_info#module:vms) other
+      than C(backups).
   returned: always
   type: list
   elements: dict
@@ -226,10 +230,14 @@ errors:
   returned: failure
   type: dict
 plan:
-  description: The changes that were made, or would be made in check mode, each with C(name) and C(summary).
+  description: The changes that were made, or would be made in check mode, each with C(name), C(summary), and C(when).
   returned: always
   type: list
   elements: dict
+restart_required:
+  description: Always empty, because changes take effect immediately.
+  returned: always
+  type: dict
 """
 
 from ..module_utils._core.module import KvmModule, connection_options, module_result, timeout_option
@@ -249,7 +257,6 @@ def main() -> None:
         with progress_in(module.params["progress_file"]) as progress:
             outcomes = converge_backups(host, read_spec(host, module.params), module.check_mode, progress)
         result = bulk_result(outcomes, "vms", module._diff)
-        del result["restart_required"]
         if module.params["usage"]:
             from ..module_utils._vm.backup.usage import usage_of
 

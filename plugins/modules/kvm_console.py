@@ -140,10 +140,18 @@ lines:
   type: list
   elements: str
 plan:
-  description: The changes that were made, or would be made in check mode, each with C(name) and C(summary).
+  description: The changes that were made, or would be made in check mode, each with C(name), C(summary), and C(when).
   returned: success
   type: list
   elements: dict
+restart_required:
+  description: Always empty, because changes take effect immediately.
+  returned: success
+  type: dict
+errors:
+  description: Errors by VM name.
+  returned: failure
+  type: dict
 """
 
 from ..module_utils._core.hypervisor import connect
@@ -157,7 +165,6 @@ def main() -> None:
     module = KvmModule(argument_spec=options, supports_check_mode=True)
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
         result = bulk_result(open_consoles(host, module.params, module.check_mode), "consoles", module._diff)
-        del result["restart_required"]
         report({**result, "_uri": host.uri})
 
 

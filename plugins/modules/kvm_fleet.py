@@ -267,7 +267,7 @@ def main() -> None:
             outcomes = converge_vms(
                 host, specs, dry_run, parallel, brief=True, turn=turn, skip_moved=skip_moved, report=progress
             )
-        report(with_observed(bulk_result(outcomes, "vms", module._diff and turn != [])))
+        report(with_observed({"status": {}, **bulk_result(outcomes, "vms", module._diff and turn != [])}))
         if module.params["usage"]:
             postponed = sorted({spec.name for spec in listed} - {spec.name for spec in specs})
             report({"usage": usage_of(host, outcomes if dry_run else ()), "postponed": postponed})

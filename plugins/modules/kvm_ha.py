@@ -66,6 +66,17 @@ plan:
   returned: success
   type: list
   elements: dict
+restart_required:
+  description:
+    - Always empty.
+    - With O(vms), it is a dictionary.
+  returned: success
+  type: list
+  elements: str
+errors:
+  description: Errors by VM name.
+  returned: failure
+  type: dict
 """
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects

@@ -52,6 +52,11 @@ plan:
   returned: success
   type: list
   elements: dict
+restart_required:
+  description: Always empty.
+  returned: success
+  type: list
+  elements: str
 """
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect

@@ -96,6 +96,11 @@ plan:
   sample:
     - summary: assign watchdog 'iTCO_wdt' to systemd
       when: now
+restart_required:
+  description: Always empty.
+  returned: success
+  type: list
+  elements: str
 """
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import (

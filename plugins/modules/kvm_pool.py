@@ -451,7 +451,9 @@ plan:
     - summary: start pool images
       when: now
 restart_required:
-  description: Always empty, because the module restarts the pool if a change requires it.
+  description:
+    - Always empty, because the module restarts the pool if a change requires it.
+    - With O(pools), it is a dictionary.
   returned: success
   type: list
   elements: str

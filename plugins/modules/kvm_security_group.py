@@ -137,7 +137,9 @@ plan:
     - summary: add rule inbound tcp 443 from 0.0.0.0/0
       when: now
 restart_required:
-  description: Always empty, because all changes apply immediately.
+  description:
+    - Always empty, because all changes apply immediately.
+    - With O(security_groups), it is a dictionary.
   returned: success
   type: list
   elements: str

@@ -443,7 +443,9 @@ plan:
     - summary: import images/debian-12-genericcloud-amd64.qcow2 as template debian12:1 into pool default
       when: now
 restart_required:
-  description: Always empty, because existing VMs are not changed.
+  description:
+    - Always empty, because existing VMs are not changed.
+    - With O(templates), it is a dictionary.
   returned: success
   type: list
   elements: str

@@ -158,10 +158,18 @@ hostname:
   returned: success
   type: str
 plan:
-  description: The changes that were made, or would be made in check mode, each with C(name) and C(summary).
+  description: The changes that were made, or would be made in check mode, each with C(name), C(summary), and C(when).
   returned: success
   type: list
   elements: dict
+restart_required:
+  description: Always empty, because changes take effect immediately.
+  returned: success
+  type: dict
+errors:
+  description: Errors by name and ID of the entry.
+  returned: failure
+  type: dict
 """
 
 from ..module_utils._core.hypervisor import connect
@@ -175,7 +183,6 @@ def main() -> None:
     with module_result(module) as report, connect(module.params["uri"], module.run_command) as host:
         outcomes = converge_trash(host, module.params, module.check_mode)
         result = bulk_result(outcomes, "entries", module._diff)
-        del result["restart_required"]
         if module.params["usage"]:
             result["usage"] = usage_of(host, outcomes if module.check_mode else ())
         warnings = [*result.get("warnings", ()), *host.warnings]

@@ -208,7 +208,8 @@ def main() -> None:
             report({"images_in_use": own_shared_images(host)})
         report({"in_maintenance": in_maintenance(host)})
         with_status = [{**facts["status"], **facts} for facts in vms]
-        report({**apply_query("vms", with_status, module.params["query"]), **with_observed(list_result("vms", vms))})
+        report(apply_query("vms", with_status, module.params["query"]))
+        report(with_observed({"status": {}, **list_result("vms", vms)}))
 
 
 if __name__ == "__main__":

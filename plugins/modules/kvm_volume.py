@@ -398,7 +398,9 @@ plan:
     - summary: resize volume data.qcow2 20GiB -> 30GiB
       when: now
 restart_required:
-  description: Always empty, because changes of volumes take effect immediately.
+  description:
+    - Always empty, because changes of volumes take effect immediately.
+    - With O(volumes), it is a dictionary.
   returned: success
   type: list
   elements: str

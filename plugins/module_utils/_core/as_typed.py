@@ -51,7 +51,8 @@ def as_typed(spec: Spec, arguments: Mapping[str, Any]) -> tuple[dict[str, Any], 
     Also return an error message for each value whose text is lost. The messages contain no secrets.
     """
     reader = _Reader()
-    return reader.read({"options": spec}, arguments, _Place()), list(dict.fromkeys(reader.errors))
+    aliases = {alias: option for option in spec.values() for alias in option.get("aliases", ())}
+    return reader.read({"options": {**spec, **aliases}}, arguments, _Place()), list(dict.fromkeys(reader.errors))
 
 
 class _Place:

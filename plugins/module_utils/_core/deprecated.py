@@ -68,7 +68,7 @@ def current_arguments(spec: Spec, arguments: Mapping[str, Any], warn: Warn, pref
     current = {}
     for given, value in arguments.items():
         name = renamed.get(given, given)
-        if name != given:
+        if name != given and "deprecated_aliases" in spec[name]:
             warn(f"Option '{prefix}{given}' is deprecated; use '{prefix}{name}'.")
         if name not in spec:
             current[name] = value

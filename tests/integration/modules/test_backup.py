@@ -31,7 +31,7 @@ def test_life_cycle(saved):
         ("incremental", 65536),
         ("incremental", 0),
     ]
-    assert (saved.do(older_than="1h")["changed"], saved.leftovers(), len(saved.bitmaps())) == (False, [], 2)
+    assert (saved.do(if_older_than="1h")["changed"], saved.leftovers(), len(saved.bitmaps())) == (False, [], 2)
     assert (
         saved.do(state="verified")["vms"][0]["verified"] == saved.ids() == [first["vms"][0]["last_good"], second["id"]]
     )

@@ -27,7 +27,7 @@ PRESENT, VERIFIED, RESTORED, PRUNED, ABSENT = "present", "verified", "restored",
 LATEST, ALL = "latest", "all"
 # The options that only some states have.
 _STATES = {
-    **dict.fromkeys(("mode", "max_increments", "older_than", "exclude_disks", "quiesce", "scratch"), (PRESENT,)),
+    **dict.fromkeys(("mode", "max_increments", "if_older_than", "exclude_disks", "quiesce", "scratch"), (PRESENT,)),
     **dict.fromkeys(("new_name", "disks", "overwrite", "start", "host_devices", "usage"), (RESTORED,)),
     "keep": (PRESENT, PRUNED),
     "bandwidth": (PRESENT, RESTORED, VERIFIED),
@@ -68,14 +68,14 @@ class BackupSpec:
 def backup_options() -> dict[str, Any]:
     """Return the argument spec of kvm_backup."""
     return {
-        "names": {"type": "list", "elements": "str"},
+        "names": {"type": "list", "elements": "str", "aliases": ["name"]},
         "target": {"type": "str", "required": True},
         "state": {"type": "str", "choices": [PRESENT, VERIFIED, RESTORED, PRUNED, ABSENT], "default": PRESENT},
         "mode": {"type": "str", "choices": ["incremental", "full"]},
         "max_increments": {"type": "int"},
         "keep": {"type": "dict", "options": {rule: {"type": "int"} for rule in PERIODS}},
         "scratch": {"type": "path"},
-        **{name: {"type": "str"} for name in ("older_than", "bandwidth", "backup", "new_name", "pool")},
+        **{name: {"type": "str"} for name in ("if_older_than", "bandwidth", "backup", "new_name", "pool")},
         **{name: {"type": "list", "elements": "str"} for name in ("exclude_disks", "disks")},
         **{name: {"type": "bool"} for name in ("quiesce", "overwrite", "start", "host_devices", "usage", "boot")},
     }
@@ -106,12 +106,14 @@ def checked_options(params: Mapping[str, Any]) -> dict[str, Any]:
     converters: dict[str, Any] = {
         "names": lambda names: list(dict.fromkeys(map(_existing_name, names))),
         "new_name": check_vm_name,
-        "older_than": parse_age,
+        "if_older_than": lambda age: parse_age(age, "if_older_than"),
         "bandwidth": lambda size: parse_size(size, "bandwidth"),
         "keep": _rules,
         "backup": str.strip,
     }
     values.update({name: convert(values[name]) for name, convert in converters.items() if name in values})
+    if "if_older_than" in values:
+        values["older_than"] = values.pop("if_older_than")
     _check_combination(BackupSpec("", state, **values))
     return {"state": state, **values}
 

@@ -142,9 +142,9 @@ def _check_freeze(params: Mapping[str, Any]) -> None:
         raise ValidationError("consistent requires 'quiesce: true', because it freezes the file systems of all VMs.")
 
 
-def parse_age(text: str) -> timedelta:
+def parse_age(text: str, option: str = "older_than") -> timedelta:
     """Return a duration such as 90m, 12h, 30d, or 4w."""
     match = re.fullmatch(r"(\d{1,5})([mhdw])", text.strip())
     if match is None:
-        raise ValidationError(f"older_than '{text}' is invalid; set a number with a unit, such as 90m, 12h, or 30d.")
+        raise ValidationError(f"{option} '{text}' is invalid; set a number with a unit, such as 90m, 12h, or 30d.")
     return timedelta(**{_UNITS[match[2]]: int(match[1])})
