@@ -9,6 +9,13 @@
       run_once: true
       tags: [always]
 
+    - name: Refuse an empty selection, which is a pattern for all guests
+      ansible.builtin.fail:
+        msg: kvm_select is empty; name guests, or remove it to configure all of them. Nothing was changed.
+      run_once: true
+      when: kvm_select is defined and [kvm_select] | flatten | join | replace(',', '') | trim == ''
+      tags: [always]
+
     - name: Gather the facts of guests with roles
       ansible.builtin.gather_facts:
       when: kvm_guest_roles | default([]) | length > 0

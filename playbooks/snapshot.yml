@@ -16,7 +16,7 @@
 
     - name: Update the rights of users, because a snapshot has the owner and the labels of its time
       ansible.builtin.import_tasks: tasks/access.yml
-      when: kvm_snapshot_state | default('') == 'reverted'
+      when: kvm_snapshot_state | default('') | lower == 'reverted'
 
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

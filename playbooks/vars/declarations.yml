@@ -217,7 +217,7 @@ desktops:
 
 snapshots:
   kvm_snapshot_state:
-    description: '`present`, `reverted`, or `absent`. If not set, the snapshots are listed.'
+    description: '`present`, `reverted`, `absent`, or `listed`. If not set, the snapshots are listed.'
     type: str
   kvm_snapshot_name:
     description: Name of the snapshot.

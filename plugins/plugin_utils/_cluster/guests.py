@@ -9,7 +9,7 @@ from typing import Any
 
 from .picture import Cluster, words_of
 from .plan import Plan, Reader, Step, read_state
-from .selection import names_by_host, play_selector
+from .selection import names_by_host, play_selector, silence_notes
 
 
 def read(host: Reader) -> dict[str, Any]:
@@ -26,7 +26,7 @@ def plan_wait(cluster: Cluster) -> Plan:
         names = set(selected[name] if selection else (str(vm["name"]) for vm in host.settings["vms"]))
         vms = [vm["name"] for vm in host.vms if vm["name"] in names and vm["state"] == "running" and vm["nics"]]
         parts[name] = {"names": vms, "vms": [{"name": vm} for vm in vms]}
-    return Plan([Step("wait", (name for name, part in parts.items() if part["vms"]))], parts)
+    return Plan([Step("wait", (name for name, part in parts.items() if part["vms"]))], parts, silence_notes(cluster))
 
 
 def show_desktops(cluster: Cluster) -> Plan:

@@ -12,6 +12,8 @@ from .plan import Plan, Reader, Step, read_state, refuse
 from .selection import names_by_host, play_selector, selection_of, silence_notes
 from .tables import table
 
+_LISTED = "listed"
+
 
 def read(host: Reader) -> dict[str, Any]:
     """Read the VMs of a host with their snapshots."""
@@ -24,13 +26,14 @@ def plan_snapshots(cluster: Cluster) -> Plan:
     Each guest stays frozen until its own snapshot exists, so those of all hosts are from the same point in time.
     """
     settings, selector = cluster.settings, play_selector(cluster, bare=("tag", "fleet", "project"))
-    state = settings["snapshot_state"]
+    # kvm_snapshot ignores the case too.
+    state = (settings["snapshot_state"] or _LISTED).lower()
     selection, label = selection_of(settings["select"], settings["snapshot_vms"], "kvm_snapshot_vms")
-    if state and not selector.words(selection):
+    if state != _LISTED and not selector.words(selection):
         refuse(["Set kvm_select to the VMs whose snapshots are changed."])
     names = names_by_host(cluster, selector.select(selection or "all", label))
     vms = {name: [vm for vm in host.vms if vm["name"] in names[name]] for name, host in cluster.hosts.items()}
-    if not state:
+    if state == _LISTED:
         rows = [
             (vm["name"], host, snapshot["name"], snapshot.get("created"), snapshot.get("description"))
             for host, found in vms.items()

@@ -156,6 +156,8 @@ def test_configure(exported: Path, tmp_path: Path) -> None:
     job = run_job_template("configure", {"kvm_only_guests": NAME}, exported, variables, project=tmp_path)
     assert (job.code, list(job.changed)) == (0, [NAME]), job.output
     assert f"{NAME} runs Linux" in job.output
+    job = run_job_template("configure", {}, exported, {**variables, "kvm_select": []}, project=tmp_path)
+    assert (job.code, "kvm_select is empty" in job.output, "runs Linux" in job.output) == (2, True, False), job.output
 
 
 def test_power(jobs: Jobs, domain: Any) -> None:

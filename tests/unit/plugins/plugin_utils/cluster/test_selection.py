@@ -1,12 +1,13 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The words of kvm_select, and the playbooks power and snapshot that use them."""
+"""The words of kvm_select, and the playbooks power, snapshot, and wait that use them."""
 
 from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.guests import plan_wait
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.power import plan_power
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.selection import Selector, selection_of
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.snapshots import plan_snapshots
@@ -85,6 +86,19 @@ def test_snapshots_accept_a_bare_fleet_and_refuse_an_ambiguous_word():
         plan_snapshots(cluster("kvm", VMS, snapshot_vms="db", snapshot_state="reverted"))
     with pytest.raises(ValidationError, match="Set kvm_select"):
         plan_snapshots(cluster("kvm", VMS, snapshot_state="reverted"))
+
+
+@pytest.mark.parametrize(
+    ("state", "steps"), [("Present", ["freeze:h1", "snapshots:h1"]), ("listed", []), ("", []), (None, [])]
+)
+def test_spellings_of_the_state_of_snapshots(state, steps):
+    plan = plan_snapshots(cluster("kvm", VMS, select="web01", snapshot_state=state, snapshot_quiesce=True))
+    assert (steps_of(plan), plan.notes) == (steps, [] if steps else ["The VMs have no snapshots."])
+
+
+def test_wait_names_dead_hosts():
+    plan = plan_wait(cluster("kvm", {"h1": VMS["h1"]}, select="all", outside=["h3"]))
+    assert plan.notes == ["Not read: h2. VMs on these hosts are not selected."]
 
 
 def test_power_order_and_vms_that_start_after_a_reboot():
