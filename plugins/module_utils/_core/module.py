@@ -41,7 +41,12 @@ class KvmModule(AnsibleModule):
 
     def __init__(self, argument_spec: dict[str, Any], **more: Any) -> None:
         self._deprecations: list[str] = []
-        super().__init__(argument_spec=argument_spec, **more)
+        try:
+            super().__init__(argument_spec=argument_spec, **more)
+        except TypeError:
+            # Ansible raises this for a number or a boolean in place of suboptions.
+            if not self._error:
+                raise
         for message in dict.fromkeys(self._deprecations):
             self.deprecate(message, version="2.0.0", collection_name="kvmops.datacenter")
         if self._error:

@@ -105,6 +105,12 @@ def test_result_without_objects_has_the_documented_keys(module, arguments):
     assert (result.get("msg"), promised - set(result) - {"lines"}) == (None, set())
 
 
+@pytest.mark.parametrize(("module", "option", "value"), [("kvm_backup", "keep", 7), ("kvm_vm", "watchdog", True)])
+def test_single_value_in_place_of_suboptions_is_explained(module, option, value):
+    required = {"target": "/x"} if module == "kvm_backup" else {}
+    assert re.match(f"{option} .*is not a dictionary; ", run(module, name="a", **required, **{option: value})["msg"])
+
+
 def test_name_is_accepted_wherever_names_is():
     specs = [spec_of(module) for module in MODULES if not module.endswith("_info")]
     specs, warnings = [spec for spec in specs if "names" in spec and "name" not in spec], []
