@@ -13,6 +13,7 @@ from .selection import names_by_host, play_selector, selection_of, silence_notes
 from .tables import table
 
 _LISTED = "listed"
+_NO_STATE = "No snapshot was created, because kvm_snapshot_state is not set; set it to present, reverted, or absent."
 
 
 def read(host: Reader) -> dict[str, Any]:
@@ -45,7 +46,8 @@ def plan_snapshots(cluster: Cluster) -> Plan:
             if rows
             else ["The VMs have no snapshots."]
         )
-        return Plan(notes=[*lines, *silence_notes(cluster)])
+        is_forgotten = not settings["snapshot_state"] and (settings["snapshot_name"] or settings["snapshot_series"])
+        return Plan(notes=[*lines, *silence_notes(cluster), *([_NO_STATE] if is_forgotten else ())])
     freezes = state == "present" and settings["snapshot_quiesce"]
     pending = {
         host: [

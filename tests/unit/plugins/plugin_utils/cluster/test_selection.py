@@ -96,6 +96,11 @@ def test_spellings_of_the_state_of_snapshots(state, steps):
     assert (steps_of(plan), plan.notes) == (steps, [] if steps else ["The VMs have no snapshots."])
 
 
+def test_name_of_a_snapshot_without_a_state_is_pointed_out():
+    plan = plan_snapshots(cluster("kvm", VMS, select="web01", snapshot_name="a"))
+    assert (steps_of(plan), plan.notes[-1].startswith("No snapshot was created")) == ([], True)
+
+
 def test_wait_names_dead_hosts():
     plan = plan_wait(cluster("kvm", {"h1": VMS["h1"]}, select="all", outside=["h3"]))
     assert plan.notes == ["Not read: h2. VMs on these hosts are not selected."]
