@@ -11,6 +11,7 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -41,7 +42,12 @@ def test_a_package_only_imports_packages_of_lower_layers(package: str) -> None:
     assert [(file, imported) for file, imported in imports if layer_of(imported) not in allowed] == []
 
 
-def imported_files(file: Path) -> Iterator[Path]:
+@cache
+def imported_files(file: Path) -> set[Path]:
+    return set(_imported_files(file))
+
+
+def _imported_files(file: Path) -> Iterator[Path]:
     """Yield the files of module_utils that a module or another of these files imports."""
     for node in ast.walk(ast.parse(file.read_text(encoding="utf-8"))):
         if isinstance(node, ast.ImportFrom):

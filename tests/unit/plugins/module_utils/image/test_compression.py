@@ -12,6 +12,7 @@ import os
 import subprocess
 import zlib
 from collections.abc import Callable
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -36,7 +37,7 @@ from tests.unit.plugins.module_utils.media.programs import local_host
 MIB = 1024**2
 # Data between holes, larger than one read.
 DISK = raw(510, b"\x55\xaa") + bytes(3 * MIB) + os.urandom(2 * MIB + 100) + bytes(MIB - 100)
-COMPRESS: dict[str, Callable[[bytes], bytes]] = {"gzip": gzip.compress, "bzip2": bz2.compress, "xz": lzma.compress}
+COMPRESS = {"gzip": cache(gzip.compress), "bzip2": cache(bz2.compress), "xz": cache(lzma.compress)}
 
 
 class FakeZstd:
