@@ -20,7 +20,6 @@ from tests.integration.support.records import cleaned
 __all__ = ["marked", "saved"]
 
 NAME = "t-backup-shared"
-DISKS = [{"name": "root"}, {"name": "data"}]
 
 
 def migrate(vm, destination="h2"):

@@ -35,10 +35,6 @@ _TEXT, _OPTIONAL = r"[^\x00-\x1f\x7f\ud800-\udfff]{1,4096}", r"[^\x00-\x1f\x7f\u
 _DIGEST, _TARGET = r"[0-9a-f]{64}", r"[a-z][a-z0-9]{0,31}"
 
 
-class LaterFormatError(DamagedError):
-    """A later version of the collection has written a backup."""
-
-
 @dataclass(frozen=True)
 class File:
     """The size and the checksum of a file."""
@@ -136,7 +132,7 @@ def parse(content: bytes, sums: bytes) -> Manifest:
     try:
         values = json.loads(content)
         if _number(values, "format") > FORMAT:
-            raise LaterFormatError(f"it has format {values['format']}, which needs a later version of the collection")
+            raise DamagedError(f"it has format {values['format']}, which needs a later version of the collection")
         manifest = _manifest(values)
     except (ValueError, RecursionError) as error:
         raise DamagedError(f"{MANIFEST} is invalid ({error})") from error

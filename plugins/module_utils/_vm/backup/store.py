@@ -34,7 +34,6 @@ from .manifest import (
     SUMS,
     UUID,
     File,
-    LaterFormatError,
     Manifest,
     parse,
 )
@@ -135,10 +134,6 @@ class History:
     def manifests(self) -> dict[str, Manifest]:
         """Return the manifests that can be read by ID, the oldest first."""
         return {backup: found for backup, found in self._read.items() if isinstance(found, Manifest)}
-
-    def is_later_format(self, backup: str) -> bool:
-        """Return whether only a later version can read a backup."""
-        return isinstance(self._read[backup], LaterFormatError)
 
     @contextmanager
     def open(self, backup: str, name: str) -> Iterator[BinaryIO]:

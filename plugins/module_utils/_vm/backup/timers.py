@@ -15,7 +15,7 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Outcome, Plan
 from ..._core.text import to_json
-from ..._system.commands import RunCommands, activated, read_units, require_unmasked
+from ..._system.commands import RELOAD, RELOAD_SYSTEMD, RunCommands, activated, read_units, require_unmasked
 from ..._system.files import changed_file, deleted_files, managed_file
 from ..._system.machine import apply_plan, locked_system, require_system
 from ..._system.programs import PYTHON, program_file
@@ -24,7 +24,6 @@ from .policy import Policy, read_policies, task_options
 
 PROGRAM, _UNITS = "/usr/local/lib/kvmops-backup.pyz", "/etc/systemd/system"
 _SERVICE = f"{_UNITS}/kvmops-backup@.service"
-_RELOAD = ["systemctl", "daemon-reload"]
 _SERVICE_LINES = (
     *("[Unit]", "Description=Back up the VMs of policy %i"),
     # At a shutdown, the order is reversed, so that a backup ends while its VM and its target are still there.
@@ -68,11 +67,11 @@ def _changes(host: Hypervisor, policies: Sequence[Policy], settings: str) -> Ite
     timers = {f"kvmops-backup@{policy['name']}.timer": policy for policy in policies if policy["schedule"]}
     obsolete = sorted(set(map(os.path.basename, glob.glob(f"{_UNITS}/kvmops-backup@*.timer"))) - timers.keys())
     if obsolete:
-        yield RunCommands(f"stop {', '.join(obsolete)}", [_RELOAD, ["systemctl", "disable", "--now", *obsolete]])
+        yield RunCommands(f"stop {', '.join(obsolete)}", [RELOAD, ["systemctl", "disable", "--now", *obsolete]])
     files = deleted_files(*(f"{_UNITS}/{name}" for name in obsolete))
     if not timers:
         files += deleted_files(_SERVICE, PROGRAM, program.SETTINGS)
-        yield from activated("backup", files, RunCommands("reload systemd", [_RELOAD]))
+        yield from activated("backup", files, RELOAD_SYSTEMD)
         return
     units = read_units(host, *timers)
     require_unmasked(units)
@@ -81,6 +80,6 @@ def _changes(host: Hypervisor, policies: Sequence[Policy], settings: str) -> Ite
     files += [
         change for name, item in timers.items() for change in managed_file(f"{_UNITS}/{name}", _timer_lines(item))
     ]
-    commands = [_RELOAD, *(["systemctl", action, *timers] for action in ("enable", "restart"))]
+    commands = [RELOAD, *(["systemctl", action, *timers] for action in ("enable", "restart"))]
     is_running = all(unit.is_enabled and unit.is_active for unit in units)
     yield from activated("backup", files, RunCommands(f"start {', '.join(timers)}", commands), always=not is_running)
