@@ -56,6 +56,7 @@ class KvmModule(AnsibleModule):
         """Replace deprecated arguments, and check the others as the user wrote them. Ansible converts them later."""
         super()._load_params()
         typed, errors = as_typed(self.argument_spec, self.params)
+        errors += _given_twice(self.argument_spec, typed)
         self.params = current_arguments(self.argument_spec, typed, self._deprecations.append)
         arguments = {name: value for name, value in self.params.items() if not name.startswith("_ansible_")}
         self._error = errors[0] if errors else argument_error(self.argument_spec, arguments)
@@ -73,6 +74,17 @@ class KvmModule(AnsibleModule):
             self.no_log_values = secret_values(self.argument_spec, self.params)
             msg, more = self._error, {"invocation": {"module_args": {}}}
         super().fail_json(msg=printable(msg), **more)
+
+
+def _given_twice(spec: dict[str, Any], arguments: dict[str, Any]) -> list[str]:
+    """Return an error for each option that is also set under its alias. Deprecated aliases give way instead."""
+    return [
+        f"Options '{alias}' and '{name}' are the same; set only one of them."
+        for name, option in spec.items()
+        if name in arguments and "deprecated_aliases" not in option
+        for alias in option.get("aliases", ())
+        if alias in arguments
+    ]
 
 
 @contextmanager

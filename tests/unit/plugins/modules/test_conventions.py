@@ -118,3 +118,7 @@ def test_name_is_accepted_wherever_names_is():
     for spec in specs:
         assert (current_arguments(spec, {"name": "a"}, warnings.append), warnings) == ({"names": "a"}, [])
         assert "put it in quotes" in as_typed(spec, {"name": {VALUE: 7, "text": "007"}})[1][0]
+
+
+def test_name_and_names_are_refused_together():
+    assert run("kvm_trash", name="a", names=["b"])["msg"].endswith("are the same; set only one of them.")
