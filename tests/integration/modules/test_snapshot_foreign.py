@@ -322,6 +322,18 @@ def test_internal_snapshot_of_another_medium_is_deleted_after_a_shutdown(marked)
     marked.snapshot("s1", "absent")
 
 
+def test_internal_snapshot_with_a_space_in_its_name_is_deleted(marked):
+    marked.define(disk(marked.image("root")))
+    marked.domain.snapshotCreateXML("<domainsnapshot><name>before update</name></domainsnapshot>")
+    marked.domain.create()
+    if marked.domain.connect().getLibVersion() >= 10_009_000:
+        refused = marked.run("kvm_snapshot", vm=marked.name, name="before update", state="absent")
+        assert "shut down the VM first" in refused["msg"]
+        marked.domain.destroy()
+    marked.snapshot("before update", "absent")
+    assert marked.domain.snapshotListNames() == []
+
+
 @pytest.mark.parametrize("spelling", ["volume", "link"])
 def test_any_spelling_grows_while_the_vm_runs(marked, spelling):
     marked.image("root")

@@ -170,12 +170,17 @@ class SnapshotPlanner:
         plan.changes += self._clean_up(images, plan, self._vm.state.active)
 
     def _check_internal(self, names: Sequence[str]) -> None:
-        """Raise ValidationError for internal snapshots whose images the running VM does not have open."""
+        """Raise ValidationError for internal snapshots that libvirt cannot delete while the VM runs."""
         state = self._vm.state
         if state.live is None or not state.active:
             return
         live = {target_of(disk): source_of(disk) for disk in state.live.iterfind("devices/disk")}
         for snapshot in (found for found in self._vm.snapshots if found.name in names and not found.is_external):
+            if self._is_invalid_job_id(snapshot.name):
+                raise ValidationError(
+                    f"VM '{state.name}' is running, so QEMU does not accept the name of its internal snapshot "
+                    f"'{snapshot.name}', and cannot delete it; shut down the VM first."
+                )
             for disk in snapshot.xml.iterfind("domain/devices/disk"):
                 if live.get(target_of(disk)) != source_of(disk):
                     raise ValidationError(
@@ -277,12 +282,14 @@ class SnapshotPlanner:
                 f"VM '{spec.vm}' has UEFI firmware, and QEMU cannot include its variables in internal snapshots of "
                 "running VMs; remove 'external: false', or stop the VM."
             )
-        is_job = self._host.connection.getLibVersion() >= _SNAPSHOT_JOBS
-        if is_job and not re.fullmatch(r"[\w.-]+", spec.name, re.ASCII):
+        if self._is_invalid_job_id(spec.name):
             raise ValidationError(
                 f"VM '{spec.vm}' is running, so QEMU does not accept the name '{spec.name}' for an internal snapshot; "
                 "use only letters, digits, dots, dashes, and underscores."
             )
+
+    def _is_invalid_job_id(self, name: str) -> bool:
+        return self._context.libvirt_version() >= _SNAPSHOT_JOBS and not re.fullmatch(r"[\w.-]+", name, re.ASCII)
 
     def _disks(self, tree: Any) -> Iterator[tuple[Any, VolumeState]]:
         """Yield the disks that are part of the snapshot with their volumes."""
