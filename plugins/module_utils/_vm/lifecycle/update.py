@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
@@ -12,8 +13,8 @@ from typing import Any
 from ..._core.errors import ValidationError
 from ..._core.plan import NEXT_BOOT, NOW, Change, Plan
 from ..._xml.domain.desired_domain import DesiredDomain
-from ..._xml.domain.devices.device import SEED, SEED_TITLE, DeviceSpec
-from ..._xml.domain.devices.disk import Disk, target_of
+from ..._xml.domain.devices.device import SEED, SEED_TITLE, DeviceSpec, has_user_alias
+from ..._xml.domain.devices.disk import Disk, image_source, source_of, target_of
 from ..._xml.domain.ignition import IGNITION, TITLE
 from ..._xml.domain.metadata import edit_metadata, metadata_changes
 from ..._xml.domain.properties.boot import secure_boot_warnings
@@ -172,11 +173,23 @@ def _prepare_disks(
             prepared.changes += growth
             resolved.append(replace(disk, extra={}))
             continue
+        _check_lost_name(spec.name, disk, [node for node in Disk.nodes(state.config) if node not in attached.values()])
         pool = default_pool(spec, state.config, context)
         provisioned = provision(spec, disk, None, pool, context)
         prepared.add_volume(provisioned)
         resolved.append(provisioned.resolved)
     return resolved
+
+
+def _check_lost_name(vm: str, disk: DeviceSpec, unlisted: Sequence[Any]) -> None:
+    """Raise ValidationError if an empty volume would replace that of a disk which has lost its alias."""
+    own_volume = re.compile(rf"(.*/)?{re.escape(f'{vm}-{disk.name}')}(-\d+)?\.(qcow2|raw)")
+    for node in () if image_source(disk) else unlisted:
+        if not has_user_alias(node) and own_volume.fullmatch(source_of(node)):
+            raise ValidationError(
+                f"VM '{vm}': disk {disk.name} would get a new, empty volume, but another tool has attached its volume "
+                f"{source_of(node)} without its name; set 'target: {target_of(node)}' for the disk, or detach that one."
+            )
 
 
 def _runs_transient(state: VmState, disk: Any) -> bool:

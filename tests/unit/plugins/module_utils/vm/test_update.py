@@ -192,7 +192,13 @@ INVALID: list[tuple[VmState, FakePlanContext, dict[str, Any], str]] = [
     (state(ROOT), FakePlanContext(), {"disks": [{"size": "2GiB"}]}, "/pool/root of disk root is not in an active pool"),
     (state(ROOT), DISK_CONTEXT, {"disks": [{}, {"name": "b"}]}, "disk b: 'size' is required"),
     (
-        state(ROOT + UNNAMED_DISK.replace("/pool/root", "/pool/web01-b.qcow2").replace("vda", "vdb")),
+        state(ROOT + UNNAMED_DISK.replace("/pool/root", "/pool/web01-b-2.qcow2").replace("vda", "vdb")),
+        DISK_CONTEXT,
+        {"disks": [{}, {"name": "b", "size": "1GiB"}]},
+        "has attached its volume /pool/web01-b-2.qcow2 without its name; set 'target: vdb' for the disk",
+    ),
+    (
+        state(ROOT + UNNAMED_DISK.replace("/pool/root", "/pool/overlay-of-b").replace("vda", "vdb")),
         FakePlanContext(volumes=(volume("web01-b.qcow2"),), used_by={"/pool/web01-b.qcow2": ["web01"]}),
         {"disks": [{}, {"name": "b", "size": "1GiB"}]},
         "and this VM uses it. If another tool has attached it, the disk has lost its name; set its 'target'",
