@@ -168,7 +168,7 @@ def test_reasons_are_reported_together_and_change_nothing(vm: Vm) -> None:
     result = migrate(vm, storage="shared", encryption="tls")
     assert result["failed"]
     for reason in (
-        "its snapshots can only move with shared storage; delete them, or move its disks first",
+        "its snapshots can only move with shared storage; delete them first",
         f"it uses network '{network}', which does not exist on h2; provide it there with kvm_network",
         "disk vda is not on shared storage, and 'storage: shared' does not copy disks; use 'storage: auto'",
         "this host has no certificates in /etc/pki/qemu",

@@ -110,7 +110,7 @@ class MigrationPlanner:
         problems = [f"it {problem}" for problem in [*problems_of(candidate), *([reason] if reason else [])]]
         problems += disks.problems
         if here.domain.snapshotNum() and (disks.paths or not all(copy.read_only for copy in disks.copies)):
-            problems.append("its snapshots can only move with shared storage; delete them, or move its disks first")
+            problems.append("its snapshots can only move with shared storage; delete them first")
         if is_live and disks.has_shared and here.was_paused_on_arrival():
             problems.append(
                 "it has been paused since it was migrated or restored, and QEMU would end and lose its memory; resume "
