@@ -50,5 +50,10 @@ def plan_migration(cluster: Cluster) -> Plan:
     chosen = choose(cluster, moves)
     refuse(["These VMs cannot be migrated.", *chosen.problems.values()] if chosen.problems else [])
     parts = {name: {"routes": routes(cluster, move, chosen.of(move).destinations)} for name, move in moves.items()}
-    notes = [*silence_notes(cluster), *scheduling.notes_of(chosen.result)]
+    # If the user has chosen the host, only overbooking is worth a note.
+    is_chosen = len(words_of(cluster.settings["destinations"])) == 1
+    obvious = {
+        name for name, found in chosen.result["explanations"].items() if is_chosen and not found.get("overbooked")
+    }
+    notes = [*silence_notes(cluster), *scheduling.notes_of(chosen.result, obvious)]
     return Plan([Step("move", (name for name, part in parts.items() if part["routes"]))], parts, notes)

@@ -136,6 +136,12 @@ def migrated(selection, destinations="h3", **values):
     return {name: part["names"] for name, part in migration.plan_checks(picture).parts.items()}
 
 
+@pytest.mark.parametrize(("destinations", "has_reason"), [("h3", False), ("h2,h3", True)])
+def test_destination_is_only_explained_if_there_is_a_choice(destinations, has_reason):
+    plan = planned(VMS, module=migration, select="vm_a", destinations=destinations)
+    assert any(note.startswith("a goes to") for note in plan.notes) == has_reason
+
+
 def test_migration_of_selected_vms():
     assert migrated("a, b") == migrated(["a", "b"]) == {"h1": ["a", "b"], "h2": []}
     assert migrated(None, "h2,h3", select="all") == {"h1": ["a", "b", "c"]}
