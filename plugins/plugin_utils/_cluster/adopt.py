@@ -160,6 +160,11 @@ def _notes(cluster: Cluster, files: Mapping[str, File], copies: Mapping[str, int
         if not host.state["is_onboarded"]
     ]
     notes += [
+        (host.name, "its file overrides kvm_networks and kvm_pools of your groups; delete them from it to keep yours.")
+        for host in cluster.hosts.values()
+        if files[host.name].text is None and (host.settings["networks"] or host.settings["pools"])
+    ]
+    notes += [
         (
             name,
             f"not read, see above. {'It has no file yet' if files[name].text is None else 'Its earlier file is kept'}.",

@@ -177,3 +177,9 @@ def test_bad_destinations(tmp_path):
     for directory, message in errors.items():
         with pytest.raises(ValidationError, match=message):
             adopt(directory, {"h1": []})
+
+
+@pytest.mark.parametrize("variable", ["networks", "pools"])
+def test_new_file_that_overrides_a_list_of_the_inventory_has_a_note(tmp_path, variable):
+    first, second = (adopt(tmp_path, {"h1": []}, **{variable: [{"name": "a"}]})[1] for _run in range(2))
+    assert ["its file overrides" in " ".join(plan.notes) for plan in (first, second)] == [True, False]
