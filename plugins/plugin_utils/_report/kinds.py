@@ -141,7 +141,10 @@ KINDS = {
         "Delete those that you no longer need with kvm_volume.",
     ),
     "trash": Kind(
-        INFO, "pool", "Has {size} in the trash: {names}.", "Restore with the playbook undelete, or empty the trash."
+        INFO,
+        "pool",
+        "Has {size} in the trash: {names}.",
+        "The playbook undelete restores VMs. The module kvm_trash restores volumes, and empties the trash.",
     ),
     "quota_near": Kind(WARNING, "quota", "Uses {percent} of its limit of {resource}.", "Delete VMs, or raise it."),
 }
