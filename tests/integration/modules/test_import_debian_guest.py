@@ -39,6 +39,7 @@ def test_guest_boots_with_its_data(importer, source_format):
         subprocess.run(vm.lab.ssh(vm.host, "dd", f"of={vm.directory}/guest.qcow2", "bs=1M"), stdin=image, check=True)
     vm.sh(PREPARE, source_format)
     if is_vmware:
+        vm.sh("apt-get -qq update")
         vm.sh("DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends virt-v2v nbdkit")
     src = vm.pack(source_format, memory=512)
     before = vm.listing()
