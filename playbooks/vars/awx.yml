@@ -83,6 +83,8 @@ __awx_job_templates:
       kvm_import_name: { question_name: Name (the default is that in the source), type: text }
       kvm_import_networks: { question_name: "Networks, such as vmbr0=default, *=lan", type: text }
       kvm_import_pool: { question_name: Pool, type: text }
+      kvm_import_project: { question_name: Project, type: text }
+      kvm_import_owner: { question_name: Owner, type: text }
       kvm_import_identity: { question_name: MAC addresses and UUID, type: multiplechoice, choices: [keep, new] }
       kvm_import_guest: { question_name: Name in vCenter or ESXi, type: text }
       kvm_import_password: { question_name: Password for the URL, type: password }

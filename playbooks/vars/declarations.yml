@@ -394,6 +394,12 @@ imports:
   kvm_import_storages:
     description: Directories on the host by a storage of Proxmox.
     type: dict
+  kvm_import_project:
+    description: Project of the new VM, whose quotas apply to the import.
+    type: str
+  kvm_import_owner:
+    description: Owner of the new VM, whose quotas apply to the import.
+    type: str
   kvm_import_convert:
     description: Adapt the guest with virt-v2v. By default, only guests of VMware are adapted.
     type: bool

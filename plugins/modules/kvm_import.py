@@ -55,6 +55,12 @@ options:
     description: Directories on the host by the storage of Proxmox, for disks that are not next to the configuration.
     type: dict
     default: {}
+  project:
+    description: Project of the new VM. The playbook C(import) checks its quotas.
+    type: str
+  owner:
+    description: Owner of the new VM. The playbook C(import) checks the quotas of this user.
+    type: str
   convert:
     description:
       - Adapt the guest to KVM with virt-v2v, which installs drivers for virtio. The default is V(true) for VMware.
@@ -83,6 +89,10 @@ options:
         description: Names of the VMs of the cluster by MAC address.
         type: dict
         default: {}
+  usage:
+    description: Return RV(usage). The playbook C(import) checks quotas with it.
+    type: bool
+    default: false
   timeout:
     description: Seconds to wait for the copy of each disk, and for virt-v2v.
     type: int
@@ -148,6 +158,13 @@ dropped:
   type: list
   elements: str
   sample: [ide2 (a CD-ROM drive), snapshot before-upgrade]
+usage:
+  description:
+    - What the VMs of the host use of quotas, in the format of RV(kvmops.datacenter.kvm_fleet#module:usage). In check
+      mode, C(after) includes the VM that would be imported.
+  returned: if O(usage=true)
+  type: list
+  elements: dict
 plan:
   description: Changes in the order in which they were made. In check mode, changes that would be made.
   returned: success

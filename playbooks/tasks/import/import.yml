@@ -8,6 +8,8 @@
     pool: "{{ __kvm_options.pool | default(omit) }}"
     pools: "{{ __kvm_options.pools }}"
     storages: "{{ __kvm_options.storages }}"
+    project: "{{ __kvm_options.project | default(omit) }}"
+    owner: "{{ __kvm_options.owner | default(omit) }}"
     convert: "{{ __kvm_options.convert | default(omit) }}"
     identity: "{{ __kvm_options.identity | default(omit) }}"
     guest: "{{ __kvm_options.guest | default(omit) }}"

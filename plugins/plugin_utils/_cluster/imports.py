@@ -5,16 +5,18 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._vm.importer.spec import passwords_in
 from .._adopt.files import yaml_text
+from . import quotas
 from .macs import mac_usage
-from .picture import Cluster, Facts
+from .picture import Cluster, Facts, Host
 from .plan import Plan, Reader, Step, check_is_on, read_state, refuse
 
-_VALUES = ("src", "name", "format", "pool", "convert", "identity", "guest", "timeout")
+_VALUES = ("src", "name", "format", "pool", "project", "owner", "convert", "identity", "guest", "timeout")
 _MAPS = ("networks", "pools", "storages", "input_options")
 
 
@@ -34,8 +36,10 @@ def read(host: Reader) -> dict[str, Any]:
     options, wanted = _options(host.settings), host.settings["import_host"]
     if wanted != host.name and (wanted or len(host.active) > 1):
         return read_state(host)
-    preview = host.preview("kvm_import", **options, password=host.settings["import_password"] or None)
-    return {**read_state(host), "import": {key: preview.get(key) for key in ("failed", "msg", "changed", "entry")}}
+    is_assigned = "project" in options or "owner" in options
+    preview = host.preview("kvm_import", **options, password=host.settings["import_password"] or None, usage=is_assigned)
+    keys = ("failed", "msg", "changed", "entry", "usage")
+    return {**read_state(host), "import": {key: preview.get(key) for key in keys}}
 
 
 def plan_import(cluster: Cluster) -> Plan:
@@ -59,7 +63,20 @@ def plan_import(cluster: Cluster) -> Plan:
     if preview["changed"]:
         refuse(_conflict(preview["entry"], other, vm) for other, vms in others.items() for vm in vms)
     options = {**_options(host.settings), "cluster_macs": {"owners": owners}}
-    return Plan([Step("import", [name])], {name: {"options": options}}, notes)
+    has_quotas = bool(preview["changed"] and preview["usage"]) and quotas.are_set(cluster)
+    parts = {other: {"quotas": has_quotas} for other in hosts}
+    return Plan([Step("import", [name])], {**parts, name: {"options": options, "quotas": has_quotas}}, notes)
+
+
+def check_quotas(cluster: Cluster) -> Plan:
+    """Raise Report if the import exceeds a quota. The result `preview` of each host has its present use."""
+
+    def planned(host: Host) -> Host:
+        return replace(host, results={"preview": host.facts["import"]}) if "import" in host.facts else host
+
+    hosts = {name: planned(host) for name, host in cluster.hosts.items()}
+    others = {name: host and planned(host) for name, host in cluster.others.items()}
+    return quotas.check_plans(replace(cluster, hosts=hosts, others=others))
 
 
 def _conflict(entry: Facts, host: str, vm: Facts) -> str:

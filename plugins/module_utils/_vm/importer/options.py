@@ -25,7 +25,8 @@ _CONNECTION = ("network", "bridge", "direct", "portgroup", "virtualport", "vlan"
 
 def vm_options(spec: ImportSpec, name: str, vm: ForeignVm, has_network: Callable[[str], bool]) -> Options:
     """Return the options of the new VM. Its disks have no size yet. Raise ValidationError if a network is unknown."""
-    options = {"name": name, **vm.options, "disks": _disks(spec, vm), "nics": _nics(spec, vm, has_network)}
+    devices = {"disks": _disks(spec, vm), "nics": _nics(spec, vm, has_network)}
+    options: Options = {"name": name, **vm.options, **spec.assigned, **devices}
     if not spec.keeps_identity or "uuid" not in options:
         options["uuid"] = str(uuid.uuid4())
     if options.get("machine", "q35") == "q35":

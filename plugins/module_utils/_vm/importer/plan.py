@@ -39,7 +39,7 @@ from .spec import ImportSpec
 _NEW_IDENTITY = "if both VMs are to exist, set 'identity: new'"
 
 
-class _Placeholder(CreateVolume):
+class Placeholder(CreateVolume):
     """A volume that virt-v2v creates again, with the size of its disk."""
 
     @property
@@ -133,7 +133,7 @@ class ImportPlanner:
 
     def _fill(self, disk: ForeignDisk, image: Image | None, volume: CreateVolume, context: PlanContext) -> Change:
         if not disk.parts:
-            return _Placeholder(volume.pool, volume.name, volume.capacity) if self._spec.scheme else volume
+            return Placeholder(volume.pool, volume.name, volume.capacity) if self._spec.scheme else volume
         pool_type = context.pool_type(volume.pool)
         allocated = min(volume.capacity, sum(part.allocated for part in disk.parts))
         need = volume.capacity if pool_type and pool_type.preallocated else allocated

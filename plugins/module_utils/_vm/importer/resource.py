@@ -65,6 +65,10 @@ def import_vm(host: Hypervisor, spec: ImportSpec, run: Run, dry_run: bool, diff:
     facts: dict[str, Any] = {"disks": [], "nics": [], **outcome.facts}
     # Without their images, the disks stay valid after a snapshot. Outside of a fleet, no purge deletes the VM.
     entry = {"name": name, "uuid": facts["uuid"], "fleet": facts["fleet"] or "", **vm_entry(facts, has_snapshots=True)}
+    if spec.usage:
+        from .usage import usage_of
+
+        result["usage"] = usage_of(host, name, outcome.plan.changes if dry_run else ())
     return {**result, "entry": entry, "dropped": dropped}
 
 

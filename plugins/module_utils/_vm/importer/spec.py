@@ -36,12 +36,15 @@ def import_options() -> dict[str, Any]:
         "pool": {"type": "str"},
         "pools": {"type": "dict", "default": {}},
         "storages": {"type": "dict", "default": {}},
+        "project": {"type": "str"},
+        "owner": {"type": "str"},
         "convert": {"type": "bool"},
         "identity": {"type": "str", "choices": ["keep", "new"], "default": "keep"},
         "guest": {"type": "str"},
         "password": {"type": "str", "no_log": True},
         "input_options": {"type": "dict", "default": {}},
         "cluster_macs": {"type": "dict", "options": {"owners": {"type": "dict", "default": {}}}},
+        "usage": {"type": "bool", "default": False},
     }
 
 
@@ -53,7 +56,10 @@ def passwords_in(src: str) -> set[str]:
 
 @dataclass(frozen=True)
 class ImportSpec:
-    """What to import, and how. `scheme` is that of a URL, and "" for a file. `networks` has options of NICs."""
+    """What to import, and how. `scheme` is that of a URL, and "" for a file.
+
+    `networks` has options of NICs, and `assigned` the project and the owner. `usage` asks for the use of quotas.
+    """
 
     src: str
     scheme: str = ""
@@ -69,6 +75,8 @@ class ImportSpec:
     password: str = field(default="", repr=False)
     input_options: Mapping[str, str] = field(default_factory=dict)
     timeout: int = 86400
+    assigned: Mapping[str, str] = field(default_factory=dict)
+    usage: bool = False
 
     @classmethod
     def from_params(cls, params: Mapping[str, Any]) -> ImportSpec:
@@ -91,6 +99,8 @@ class ImportSpec:
             params["password"] or "",
             _texts("input_options", params["input_options"]),
             params["timeout"],
+            {key: params[key] for key in ("project", "owner") if params[key]},
+            params["usage"],
         )
 
 
