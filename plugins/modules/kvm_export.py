@@ -129,7 +129,7 @@ exports:
     path:
       description: What another platform imports. This is the OVA, or the directory for O(format=qcow2).
       type: str
-    omitted:
+    dropped:
       description: What the export does not have.
       type: list
       elements: str
@@ -154,10 +154,14 @@ errors:
   returned: failure
   type: dict
 plan:
-  description: The changes that were made, or would be made in check mode, each with C(name) and C(summary).
+  description: The changes that were made, or would be made in check mode, each with C(name), C(summary), and C(when).
   returned: always
   type: list
   elements: dict
+restart_required:
+  description: Always empty, because an export does not change its VM.
+  returned: always
+  type: dict
 """
 
 from ..module_utils._core.hypervisor import connect
@@ -179,7 +183,6 @@ def main() -> None:
         with progress_in(module.params["progress_file"]) as progress:
             outcomes = converge_exports(host, read_spec(host, module.params), module.check_mode, progress)
         result = bulk_result(outcomes, "exports", module._diff)
-        del result["restart_required"]
         report({**result, "warnings": [*result.get("warnings", ()), *host.warnings]})
 
 

@@ -173,6 +173,11 @@ plan:
   contains:
     summary: {description: Summary of the change., type: str, returned: always}
     when: {description: "When the change takes effect: V(now).", type: str, returned: always}
+restart_required:
+  description: Always empty, because the new VM is stopped.
+  returned: success
+  type: list
+  elements: str
 """
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects

@@ -54,7 +54,7 @@ def test_linked_clone_with_a_snapshot_is_flattened(exported, export_format, stat
 
     exported.compare_with(exported.images(found))
     assert found["consistency"] == ("stopped" if state == "stopped" else "crash")
-    assert ("snapshots" in found["omitted"], exported.leftovers(), exported.bitmaps()) == (True, [], [])
+    assert ("snapshots" in found["dropped"], exported.leftovers(), exported.bitmaps()) == (True, [], [])
     assert not assert_success(exported.export_task(format=export_format))["changed"]
 
 
@@ -121,7 +121,7 @@ def test_secrets_stay(exported):
     (found,) = result["exports"]
     assert sorted(found["files"]) == ["domain.xml", "uefi-variables", "variables.yml", "vda.qcow2", "vdb.qcow2"]
     assert exported.lab.exec(exported.host, "grep", "-rl", "s3cret", exported.target, check=False) == ""
-    assert ("s3cret" in json.dumps(result), len(found["omitted"])) == (False, 3)
+    assert ("s3cret" in json.dumps(result), len(found["dropped"])) == (False, 3)
     assert "tpm2-00.permall" in exported.export(tpm_state=True, overwrite=True)["files"]
     assert "An OVA has no TPM state" in exported.refusal(tpm_state=True, format="ovirt")
 
@@ -133,7 +133,7 @@ def test_vm_of_another_tool_starts_from_its_definition(exported):
     exported.write(5, "vdb")
     found = exported.export(exclude_disks=["vdd"])
     exported.compare_with(exported.images(found))
-    assert found["omitted"] == ["disk vdc", "disk vdd"]
+    assert found["dropped"] == ["disk vdc", "disk vdd"]
     domain = etree.fromstring(exported.sh("cat", f"{found['directory']}/domain.xml"))
     for source in domain.iterfind("devices/disk/source"):
         source.set("file", f"{found['directory']}/{source.get('file')}")

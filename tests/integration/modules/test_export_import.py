@@ -11,8 +11,8 @@ import pytest
 
 from tests.integration.support.backups import saved
 from tests.integration.support.exports import exported
-from tests.integration.support.fixtures import assert_success
-from tests.integration.support.marks import marked
+from tests.integration.support.fixtures import TEMPLATE, assert_success
+from tests.integration.support.marks import disk, marked
 
 __all__ = ["exported", "marked", "saved"]
 
@@ -41,7 +41,8 @@ def round_trip(vm, export, **options):
     """Replace a VM with its import, and return its options before and after."""
     before = options_of(vm)
     vm.delete()
-    assert_success(import_task(vm, export["path"], **options))
+    result = assert_success(import_task(vm, export["path"], **options))
+    assert export["format"] != "qcow2" or result["dropped"] == []
     vm.compare_with(vm.images(export), [disk["target"] for disk in options_of(vm)["disks"]])
     return before, options_of(vm)
 
@@ -57,8 +58,32 @@ def test_qcow2_keeps_all_options_and_the_firmware(exported):
 
     assert (after, exported.read(), exported.read("vdb")) == (before, 1, 2)
     tpm = f"/var/lib/libvirt/swtpm/{after['uuid']}/tpm2/tpm2-00.permall"
-    for name, path in {"uefi-variables": exported.live.findtext("os/nvram"), "tpm2-00.permall": tpm}.items():
+    # Before libvirt 9.2, the XML of a stopped VM does not have the path.
+    variables = f"/var/lib/libvirt/qemu/nvram/{exported.name}_VARS.fd"
+    for name, path in {"uefi-variables": variables, "tpm2-00.permall": tpm}.items():
         assert exported.digest(path) == export["files"][name]["sha256"]
+
+
+def test_vm_of_another_tool_keeps_its_system_and_lists_other_xml(exported):
+    system = "http://microsoft.com/win/11"
+    exported.define(disk(exported.image("own.qcow2"), more="<geometry cyls='8' heads='16' secs='63'/>"))
+    osinfo = f"<libosinfo><os id='{system}'/></libosinfo>"
+    exported.virsh("metadata", "http://libosinfo.org/xmlns/libvirt/domain/1.0", "--key", "libosinfo", "--set", osinfo)
+    path, before = exported.export()["path"], options_of(exported)
+    exported.delete()
+
+    result = assert_success(import_task(exported, path))
+
+    assert result["dropped"] == ["devices/disk/geometry (in the domain XML)"]
+    assert exported.config.xpath("metadata/*[local-name()='libosinfo']/*/@id") == [system]
+    after = options_of(exported)
+    assert after.keys() == before.keys()
+    assert after["clock"]["offset"] == before["clock"]["offset"] == "utc"
+
+
+def test_template_becomes_a_vm_with_a_nic(exported):
+    result = import_task(exported, exported.export(templates=[TEMPLATE])["path"], name=exported.name)
+    assert [nic["network"] for nic in assert_success(result)["vm"]["nics"]] == ["default"]
 
 
 @pytest.mark.parametrize("export_format", ["ovirt", "vmware"])

@@ -39,6 +39,22 @@ qemu-img convert -f raw -O qcow2 "$here/data" "$out/vm-sdb"
 echo "<domain><source file='$out/vm-sda'/><source file='$out/vm-sdb'/></domain>" > "$out/vm.xml"
 """
 NOTHING = "#!/bin/sh\n"
+# Prints the public endorsement key in the TPM state at a URI, with TPM2_ReadPublic.
+READ_KEY = """
+import socket, subprocess, sys
+ours, theirs = socket.socketpair()
+options = ["--tpm2", "--tpmstate", f"backend-uri={sys.argv[1]}", "--flags", "not-need-init,startup-clear"]
+with subprocess.Popen(["swtpm", "chardev", "--fd", str(theirs.fileno()), *options], pass_fds=[theirs.fileno()]) as tpm:
+    theirs.close()
+    ours.send(bytes.fromhex("80010000000e0000017381010001"))
+    print(ours.recv(4096).hex())
+    tpm.terminate()
+"""
+FIRMWARE = """bios: ovmf
+machine: q35
+efidisk0: local:100/vm-100-disk-2.qcow2,efitype=4m,size=528K
+tpmstate0: local-lvm:vm-100-disk-3,size=4M,version=v2.0
+"""
 
 
 def running(vm, pattern):
@@ -95,6 +111,34 @@ def test_maps(importer):
     assert "/etc/hostname" not in vm.xml
 
 
+def test_firmware_state_of_proxmox(importer):
+    """swtpm writes the volume as it does on Proxmox. Unlike the default ones, the variables have keys."""
+    vm, src, variables = importer, importer.pack("proxmox"), "/usr/share/OVMF/OVMF_VARS_4M.ms.fd"
+    volume, efi = f"{vm.directory}/proxmox/vm-100-disk-3", "proxmox/images/100/vm-100-disk-2.qcow2"
+    vm.sh('cat - "$1" > new; mv new "$1"', src, stdin=FIRMWARE)
+
+    def warnings():
+        return " ".join(vm.run(src, check=True)["warnings"])
+
+    assert "TPM is empty, because vm-100-disk-3 of tpmstate0 is missing" in warnings()
+    # The length of the variables of the earlier firmware of 2 MiB.
+    vm.sh(f"cp {variables} old; printf '\\0\\0\\2' | dd of=old bs=1 seek=32 conv=notrunc; truncate -s 4M {volume}")
+    vm.sh(f"qemu-img convert -O qcow2 old {efi}")
+    assert "no UEFI boot entries, because the firmware of this host has another size" in warnings()
+    assert "tpmstate0 is empty or damaged" in warnings()
+    vm.sh(f"cp {variables} new; truncate -s 4M new; qemu-img convert -O qcow2 new {efi}; rm {volume}")
+    vm.sh(f"swtpm_setup --tpm2 --tpmstate file://{volume} --createek")
+    key = vm.sh("python3 - $1", f"file://{volume}", stdin=READ_KEY)
+    assert len(key) > 512
+
+    assert [text for text in vm.run(src)["dropped"] if text.startswith(("UEFI", "TPM"))] == []
+
+    vm.sh(f"cmp {variables} /var/lib/libvirt/qemu/nvram/{vm.name}_VARS.fd")
+    vm.domain.create()
+    vm.domain.destroy()
+    assert vm.sh("python3 - $1", f"dir:///var/lib/libvirt/swtpm/{foreign.UUID}/tpm2", stdin=READ_KEY) == key
+
+
 def test_unpacked_and_compressed_ovf(importer):
     vm, src = importer, importer.pack("vmware")
     edit = 's,disk1.vmdk",disk1.vmdk.gz" ovf:compression="gzip",'
@@ -113,6 +157,7 @@ REFUSED = {
     "backing file": ("proxmox", "qemu-img rebase -u -F raw -b $PWD/../root images/100/*", "has a backing file"),
     "data file": ("proxmox", "qemu-img create -f qcow2 -o data_file=$PWD/x images/100/* 1M", "external data file"),
     "truncated": ("proxmox", "truncate -s -128K images/100/*", "truncated"),
+    "truncated raw disk": ("proxmox", "sed -i s/size=1K/size=4M/ 100.conf", "it has 3MiB, but scsi1 has size=4M"),
     "truncated archive": ("ovirt", "truncate -s -128K *.ova", "truncated"),
     "truncated extent": ("vmx", "truncate -s -128K *-s001.vmdk", "truncated"),
     "checksum": (

@@ -226,7 +226,7 @@ onboot: 1
 ostype: l26
 parent: before
 scsi0: local:100/vm-100-disk-0.qcow2,iothread=1,size=2G
-scsi1: local-lvm:vm-100-disk-1,discard=on,size=8M,ssd=1
+scsi1: local-lvm:vm-100-disk-1,discard=on,size=1K,ssd=1
 scsi2: /dev/disk/by-id/ata-ST4000_Z30,size=4T
 scsihw: virtio-scsi-single
 smbios1: uuid={UUID}

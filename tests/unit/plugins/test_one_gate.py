@@ -159,6 +159,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_vm/backup/store_changes.py:set_marks os.unlink",
         "module_utils/_vm/backup/store_changes.py:writing os.rename",
     },
+    "a new file in memory": {"module_utils/_vm/importer/firmware.py:_beginning qemu-img dd"},
     "the hidden directory of an export; a former export only gets there inside `with unused(...)`": {
         "module_utils/_vm/export/changes.py:_copy qemu-img convert",
         "module_utils/_vm/export/store.py:_discard os.rename",

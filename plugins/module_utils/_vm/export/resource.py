@@ -89,4 +89,4 @@ class _Export:
             "files": {name: {"size": file.size, "sha256": file.sha256} for name, file in found.files.items()},
         }
         variables = variables_of(subject, export_format, directory)
-        return {**facts, "path": path, "omitted": list(subject.omitted), "variables": variables, **(written or {})}
+        return {**facts, "path": path, "dropped": list(subject.omitted), "variables": variables, **(written or {})}

@@ -162,6 +162,7 @@ def _read_template(host: Hypervisor, reference: str) -> Subject:
     options = {
         "vcpus": 1,
         "memory": "1GiB",
+        "nics": [{"network": "default"}],
         **({"description": template.description} if template.description else {}),
         **_without(defaults, ("pool", "cloud_init")),
         "disks": [{"name": ROOT, **_without(root, _IMAGE_OPTIONS)}],

@@ -123,7 +123,7 @@ class ImportDisk(Change):
             reason = printable(" ".join(messages.split())[-300:]) or f"qemu-img has ended with code {code}"
             raise KvmError(
                 f"disk {self._name} was not copied ({reason}); check the free space of pool '{self.volume.pool}', and "
-                "that the source is off, and run the task again."
+                "that the source is off and not damaged, and run the task again."
             )
         for part in (part for part in disk.parts if not part.offset):
             if int(os.fstat(part.descriptor).st_mtime) != part.modified:

@@ -19,6 +19,7 @@ Options = dict[str, Any]
 
 MAX_DEVICES = 128
 MAX_VCPUS, MAX_MEBIBYTES = 4096, 2**26
+_NO_READER = "the format of this platform is not supported"
 
 
 @dataclasses.dataclass
@@ -57,8 +58,9 @@ class ForeignNic:
 class ForeignVm:
     """A VM. `options` are those of kvm_vm without disks and NICs, and must name nothing of the host.
 
-    `state_files` has UEFI variables and TPM state by their names in a backup. `convert` is set if the guest needs
-    virt-v2v. `busy` is the reason why its disks cannot be copied now.
+    `state_files` has UEFI variables and TPM state by their names in a backup, and `state_images` has disks that contain
+    them. `convert` is set if the guest needs virt-v2v. `busy` is the reason why its disks cannot be copied now.
+    `system` is the libosinfo ID to record, and `definition` the domain XML that the options are from.
     """
 
     name: str
@@ -67,8 +69,12 @@ class ForeignVm:
     nics: list[ForeignNic] = field(default_factory=list)
     dropped: list[str] = field(default_factory=list)
     state_files: dict[str, bytes] = field(default_factory=dict)
+    state_images: dict[str, ForeignDisk] = field(default_factory=dict)
     convert: bool = False
     busy: str = ""
+    system: str = ""
+    definition: Any = None
+    warnings: list[str] = field(default_factory=list)
 
     def drop(self, setting: str, reason: str = "") -> None:
         """List a setting that the new VM does not get. Values are not listed, because they can be passwords."""
@@ -103,10 +109,26 @@ class ForeignVm:
         if re.fullmatch("[0-9a-fA-F]{32}", digits) and int(digits, 16):
             self.options["uuid"] = str(uuid.UUID(digits))
 
-    def add_tpm(self, setting: str, version: str = "2.0") -> None:
+    def add_tpm(self, version: str = "2.0") -> None:
         """Give the VM a TPM, and list that it is empty."""
         self.options["tpm"] = {"version": version, "model": "tpm-tis"}
-        self.drop(setting, "the new TPM is empty; BitLocker asks for its recovery key")
+        self.drop_tpm_state()
+
+    def drop_tpm_state(self, reason: str = _NO_READER) -> None:
+        """List that the TPM is empty, and warn about it."""
+        self.drop("TPM state", reason)
+        self.warnings.append(
+            f"its TPM is empty, because {reason}, so BitLocker and other keys in it do not unlock the disks; have the "
+            "recovery key ready, and keep the source until the VM has started."
+        )
+
+    def drop_variables(self, reason: str = _NO_READER) -> None:
+        """List that the firmware starts with its defaults, and warn about it."""
+        self.drop("UEFI variables", reason)
+        self.warnings.append(
+            f"it has no UEFI boot entries, because {reason}; if the guest does not boot, add its boot loader in the "
+            "menu of the firmware (Boot Maintenance Manager)."
+        )
 
 
 def invalid(label: str, setting: str, value: str, expected: str) -> ValidationError:

@@ -1,18 +1,20 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An export of kvm_export in the format qcow2. Its domain XML is not read."""
+"""An export of kvm_export in the format qcow2. The VM gets its options, and nothing of its domain XML."""
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from hashlib import sha256
 
 from ..._core.errors import DamagedError, ValidationError
 from ..._storage.image.digest_lines import DigestLine
-from ..backup.manifest import MAX_FILE, TPM_FILES, VARIABLES
+from ..backup.definition import read_definition
+from ..backup.manifest import DOMAIN, MAX_FILE, TPM_FILES, VARIABLES
 from ..export.manifest import Manifest, parse_manifest
-from ..export.spec import QCOW2, VM
+from ..export.spec import QCOW2, TEMPLATE, VM
 from .files import Files, Part
 from .model import ForeignDisk, ForeignNic, ForeignVm, check_count
 from .native_options import portable_options
@@ -49,9 +51,35 @@ def _read(files: Files, manifest: Manifest) -> ForeignVm:
         vm.nics.append(ForeignNic(nic.pop("network", "") or nic.get("bridge", ""), nic))
     if manifest.kind == VM:
         vm.set_uuid(manifest.uuid)
+        _add_definition(vm, files)
+    _add_system(vm, manifest)
     names = (name for name in (VARIABLES, *TPM_FILES) if name in manifest.files)
     vm.state_files = {name: _content(_part(files, manifest, name)) for name in names}
     return vm
+
+
+def _add_definition(vm: ForeignVm, files: Files) -> None:
+    """The domain XML only shows what is dropped, so it has no checksum here. Users edit it for virsh."""
+    try:
+        vm.definition = read_definition(files.read(DOMAIN))
+    except (DamagedError, ValidationError):
+        vm.drop("XML that has no option", f"{DOMAIN} cannot be read")
+
+
+def _add_system(vm: ForeignVm, manifest: Manifest) -> None:
+    """A VM already has the settings for its system. A template gets those of its clones, which keep virtio."""
+    if manifest.kind not in (VM, TEMPLATE):
+        raise DamagedError(f"its kind is not {VM} or {TEMPLATE}")
+    if not re.fullmatch(r"(\w[\w:/.+-]{0,200})?", manifest.os, re.ASCII):
+        raise DamagedError("the ID of its operating system is invalid")
+    if manifest.kind == VM:
+        vm.system = manifest.os
+    elif manifest.os:
+        vm.options["os"] = manifest.os
+        for disk in vm.disks:
+            disk.options.setdefault("bus", "virtio")
+        for nic in vm.nics:
+            nic.options.setdefault("model", "virtio")
 
 
 def _part(files: Files, manifest: Manifest, name: str) -> Part:

@@ -64,7 +64,10 @@ _MEMBERSHIPS = ("vm_pool", "surge_of")
 
 
 def portable_options(options: Mapping[str, Any], drop: Drop) -> Options:
-    """Return the options that are kept. Call `drop` with the name of each other one that has a value."""
+    """Return the options that are kept. Call `drop` with the name of each other one that has a value.
+
+    The host decides the domain type.
+    """
     kept: Options = {}
     for name, value in options.items():
         if name in _WHOLE.split():
@@ -77,7 +80,7 @@ def portable_options(options: Mapping[str, Any], drop: Drop) -> Options:
         elif name in _SUBOPTIONS and isinstance(value, dict):
             device = _device(name, name, value, drop)
             kept.update({} if device is None else {name: device})
-        elif value:
+        elif value and name != "domain_type":
             drop(name)
     return kept
 
@@ -93,6 +96,6 @@ def _device(option: str, label: str, values: Any, drop: Drop) -> Options | None:
 
 def _only(label: str, values: Options, keys: list[str], drop: Drop) -> Options:
     allowed = set(keys)
-    for key in (key for key, value in values.items() if key not in allowed and value and value != "auto"):
+    for key in (key for key, value in values.items() if key not in allowed and value and value not in ("auto", -1)):
         drop(f"{label}.{key}")
     return {key: value for key, value in values.items() if key in allowed}

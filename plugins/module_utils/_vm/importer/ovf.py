@@ -112,7 +112,7 @@ class _Reader:
         for unused in self._disks.keys() - set(map(_disk_id, disks)):
             vm.drop(f"disk {unused}", "it is not attached")
         if vm.options.get("firmware") == "efi":
-            vm.drop("UEFI variables", "the firmware starts with its defaults")
+            vm.drop_variables()
         return vm
 
     def _disk_items(self) -> list[Item]:

@@ -76,6 +76,8 @@ def complete(vm: ForeignVm, label: str, system: Any, devices: Devices) -> None:
         _ovirt(vm, label, system, devices)
     elif machine is not None:
         _virtualbox(vm, label, machine)
+        # Appliances can be made for both.
+        _vmware(vm, system)
     else:
         vm.convert = "vmx-" in family
         _vmware(vm, system)
@@ -87,7 +89,7 @@ def complete(vm: ForeignVm, label: str, system: Any, devices: Devices) -> None:
 def _drop_others(vm: ForeignVm, system: Any, items: Sequence[Item], read: Sequence[str]) -> None:
     for item in items:
         if "tpm" in (item["type"], item["resourcesubtype"][-3:]):
-            vm.add_tpm("TPM state")
+            vm.add_tpm()
         elif item["type"] not in _OVIRT_STANDARD:
             vm.drop(item.name)
     for node in system.iterchildren("{*}*"):
@@ -122,7 +124,7 @@ def _virtualbox(vm: ForeignVm, label: str, machine: Any) -> None:
             vm.drop("port forwarding")
     for node in machine.iterfind("{*}Hardware/{*}*"):
         if _tag(node) == "TrustedPlatformModule" and node.get("type", "None") != "None":
-            vm.add_tpm("TPM state", "1.2" if node.get("type") == "v1_2" else "2.0")
+            vm.add_tpm("1.2" if node.get("type") == "v1_2" else "2.0")
         elif _tag(node) not in _VIRTUALBOX_READ and (len(node) or node.attrib) and node.get("enabled") != "false":
             vm.drop(_tag(node))
 

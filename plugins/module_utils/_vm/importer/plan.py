@@ -23,11 +23,12 @@ from ..._storage.usage.changes import CreateVolume
 from ..._storage.usage.image_locks import is_open_elsewhere
 from ..._storage.usage.layered_image import path_to
 from ..._storage.usage.pool_volumes import default_format
-from ..._xml.xml import parse_xml
+from ..._xml.xml import parse_xml, to_xml
 from ..lifecycle.changes import DefineVm
 from ..lifecycle.create import plan_creation
 from ..lifecycle.disks import check_space
 from ..lifecycle.plan_context import PlanContext
+from ..lifecycle.recommended import record_system
 from ..lifecycle.spec import VmSpec
 from . import v2v
 from .changes import CompleteImport, ImportDisk, Run
@@ -62,6 +63,8 @@ class ImportPlanner:
         """Return the changes, and the domain XML after them. Raise ValidationError if the VM cannot be imported."""
         host, spec = self._host, self._spec
         self._check_source(vm, context)
+        if "os" in vm.options and not context.known_system(vm.options["os"]):
+            vm.drop("os", f"libosinfo on this host does not know {vm.options.pop('os')}")
         options = vm_options(spec, self._name, vm, lambda name: name in host.network_names())
         self._check_identity(options, context)
         converts = vm.convert if spec.convert is None else spec.convert
@@ -75,11 +78,11 @@ class ImportPlanner:
         for room in (fill.room for fill in fills if fill.room):
             needs[room.pool] += room.now
             check_space(self._name, room.pool, needs[room.pool], context)
-        definition = _definition(steps)
+        definition = _definition(steps, vm.system)
         complete = CompleteImport(definition, sorted(needs), partial(_state_files, vm))
         _state_files(vm, parse_xml(definition.xml))
         if converts:
-            fallback = _definition(self._creation(with_models(options, "sata", "e1000"), context))
+            fallback = _definition(self._creation(with_models(options, "sata", "e1000"), context), vm.system)
             complete = self._with_conversion(replace(complete, without_virtio=fallback.xml))
         first = [step for step in steps[:-1] if not isinstance(step, CreateVolume)]
         return [*first, *fills, complete], parse_xml(definition.xml)
@@ -151,8 +154,13 @@ class ImportPlanner:
         return replace(complete, convert=convert, conversion=summary)
 
 
-def _definition(steps: list[Change]) -> DefineVm:
-    return [step for step in steps if isinstance(step, DefineVm)][-1]
+def _definition(steps: list[Change], system: str) -> DefineVm:
+    """Return the last step with the ID of the operating system. The option `os` would also add devices."""
+    step = [step for step in steps if isinstance(step, DefineVm)][-1]
+    domain = parse_xml(step.xml)
+    if system:
+        record_system(domain, system)
+    return replace(step, xml=to_xml(domain))
 
 
 def _state_files(vm: ForeignVm, domain: Any) -> Mapping[str, bytes]:

@@ -7,12 +7,14 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from dataclasses import replace
 from urllib.parse import unquote
 
 from ..._core.errors import ValidationError
 from ..._core.units import MIB, format_size
 from ..._storage.image.digest_lines import decode_text
+from ..backup.manifest import VARIABLES
 from .files import Files, Folder, Part
 from .model import (
     MAX_MEBIBYTES,
@@ -32,7 +34,12 @@ _LINE = re.compile(r"([A-Za-z][\w-]{0,40})\s*:(.*)")
 _DRIVE = re.compile(r"(ide|sata|scsi|virtio)([0-9]{1,2})")
 _NIC = re.compile(r"net([0-9]{1,2})")
 # The storage, the directories of a linked clone's base and of the VM, and the volume.
-_VOLUME = re.compile(r"([A-Za-z][\w.-]*):(?:[\w./-]+/)?((?:vm|base)-([0-9]+)-[\w.-]+)", re.ASCII)
+_VOLUME = re.compile(
+    r"(?P<storage>[A-Za-z][\w.-]*):(?:[\w./-]+/)??(?:(?P<directory>[0-9]+)/)?"
+    r"(?P<name>(?:(?:vm|base)-(?P<vmid>[0-9]+)-)?\w[\w.+-]{0,200})",
+    re.ASCII,
+)
+_TPM_FILES = {"2.0": "tpm2-00.permall", "1.2": "tpm-00.permall"}
 _FORMATS = ("raw", "qcow2", "vmdk")
 _CONTROLLERS = {"virtio-scsi-pci": "virtio-scsi", "virtio-scsi-single": "virtio-scsi", "pvscsi": "vmpvscsi"}
 _CONTROLLERS.update(lsi="lsilogic", lsi53c810="lsilogic", megasas="lsisas1078")
@@ -62,6 +69,20 @@ def _properties(text: str, default: str) -> dict[str, str]:
     """Return a list such as "local:vm-1-disk-0,size=4G". A value without a key belongs to the key `default`."""
     pairs = (item.partition("=") for item in text.split(",") if item.strip())
     return dict((key.strip(), value.strip()) if equals else (default, key.strip()) for key, equals, value in pairs)
+
+
+def _file_of(values: Mapping[str, str]) -> str:
+    return values.get("file") or values.get("volume", "")
+
+
+def _check_length(part: Part, key: str, size: str) -> None:
+    """Raise ValidationError if a raw disk is smaller than its `size`. Nothing else shows an interrupted copy."""
+    found = re.fullmatch(r"([0-9]{1,20})([KMGT]?)", size)
+    if found and part.size < int(found[1]) * 1024 ** " KMGT".index(found[2] or " "):
+        raise ValidationError(
+            f"{part.label} is truncated: it has {format_size(part.size)}, but {key} has size={size}; copy it again. If "
+            "the volume was shrunk, run 'qm rescan', and copy the configuration again."
+        )
 
 
 class _Reader:
@@ -131,12 +152,14 @@ class _Reader:
         vm.options["machine"] = "q35" if is_q35 else "pc"
         has_keys = is_true(_properties(settings.get("efidisk0", ""), "file").get("pre-enrolled-keys", ""))
         vm.set_firmware(settings.get("bios") == "ovmf", has_keys and is_q35)
-        if "efidisk0" in settings:
-            vm.drop("efidisk0", "UEFI variables; the firmware starts with its defaults")
+        if "efidisk0" in settings and "firmware" in vm.options:
+            self._add_state("efidisk0", VARIABLES, vm.drop_variables)
         if has_keys and not is_q35:
             vm.drop("Secure Boot", "it requires the machine type q35")
         if "tpmstate0" in settings:
-            vm.add_tpm("tpmstate0", "2.0" if "v2.0" in settings["tpmstate0"] else "1.2")
+            version = "2.0" if "v2.0" in settings["tpmstate0"] else "1.2"
+            vm.options["tpm"] = {"version": version, "model": "tpm-tis"}
+            self._add_state("tpmstate0", _TPM_FILES[version], vm.drop_tpm_state)
         is_local = is_true(settings["localtime"]) if "localtime" in settings else None
         vm.set_clock(settings.get("ostype", "").startswith("w"), is_local)
         smbios = _properties(settings.get("smbios1", ""), "uuid")
@@ -145,6 +168,15 @@ class _Reader:
         tags = re.findall(r"[^;,\s]+", settings.get("tags", ""))
         vm.options.update({"tags": list(dict.fromkeys(tags))} if tags else {})
 
+    def _add_state(self, key: str, name: str, drop: Callable[[str], None]) -> None:
+        """Without its volume, the VM is still imported, because many guests start without the state."""
+        values = _properties(self._settings[key], "file")
+        volume = _VOLUME.fullmatch(_file_of(values))
+        if volume and self._found(key, volume)[1]:
+            self._vm.state_images[name] = self._volume(key, values)
+        else:
+            drop(f"{volume['name'][:80] if volume else 'the volume'} of {key} is missing")
+
     def _drop_others(self, key: str, values: Mapping[str, str], *read: str) -> None:
         for name in values:
             if name not in read and values[name] != "0":
@@ -152,22 +184,16 @@ class _Reader:
 
     def _disk(self, bus: str, key: str) -> ForeignDisk | None:
         values = _properties(self._settings[key], "file")
-        file = values.get("file") or values.get("volume", "")
+        file = _file_of(values)
         if values.get("media") == "cdrom" or file in ("none", "cdrom") or "-cloudinit" in file:
             self._vm.drop(key, "the drive of cloud-init" if "cloudinit" in file else "a CD-ROM drive")
             return None
         if file.startswith("/"):
             self._vm.drop(key, "a device or file of the Proxmox host; its data is not copied")
             return None
-        volume = _VOLUME.fullmatch(file)
-        if not volume or ".." in file:
-            raise invalid(self._label, key, file, "a volume such as local-lvm:vm-100-disk-0")
-        part = self._image(key, *volume.groups())
-        # The format is never detected: a guest can write any header to a raw disk.
-        suffix = part.path.rpartition(".")[2]
-        image_format = suffix if suffix in _FORMATS else values.get("format", "raw")
-        if image_format not in _FORMATS:
-            raise invalid(self._label, f"the format of {key}", image_format, "raw, qcow2, or vmdk")
+        disk = self._volume(key, values)
+        if disk.format == "raw":
+            _check_length(disk.parts[0], key, values.get("size", ""))
         options: Options = {"bus": bus}
         # The guest has this name below /dev/disk/by-id.
         serial = unquote(values.get("serial", f"drive-{key}" if bus == "scsi" else ""))
@@ -175,19 +201,39 @@ class _Reader:
         options.update({"readonly": True} if is_true(values.get("ro", "")) else {})
         options.update({"rotation_rate": 1} if is_true(values.get("ssd", "")) and bus != "virtio" else {})
         self._drop_others(key, values, "file", "volume", "size", "format", "serial", "ro", "ssd", "media", "discard")
-        return ForeignDisk(key, [part], image_format, options, volume[1])
+        return replace(disk, options=options)
 
-    def _image(self, key: str, storage: str, volume: str, vmid: str) -> Part:
-        """Return the file of a volume. Volumes of LVM, ZFS, and Ceph have no suffix, but their copies may."""
-        directory = self._storages.get(storage)
+    def _volume(self, key: str, values: Mapping[str, str]) -> ForeignDisk:
+        file = _file_of(values)
+        volume = _VOLUME.fullmatch(file)
+        if not volume or ".." in file:
+            raise invalid(self._label, key, file, "a volume such as local-lvm:vm-100-disk-0")
+        part = self._image(key, volume)
+        # The format is never detected: a guest can write any header to a raw disk.
+        suffix = part.path.rpartition(".")[2]
+        image_format = suffix if suffix in _FORMATS else values.get("format", "raw")
+        if image_format not in _FORMATS:
+            raise invalid(self._label, f"the format of {key}", image_format, "raw, qcow2, or vmdk")
+        return ForeignDisk(key, [part], image_format, storage=volume["storage"])
+
+    def _found(self, key: str, volume: re.Match[str]) -> tuple[Folder, list[str]]:
+        """Return the files for a volume. Volumes of LVM, ZFS, and Ceph have no suffix, but their copies may."""
+        directory, name = self._storages.get(volume["storage"]), volume["name"]
         folder = Folder(directory, self._folder.stack) if directory else self._folder
-        suffixes = [""] if volume.rpartition(".")[2] in _FORMATS else ["", ".raw", ".img", ".qcow2"]
-        names = [f"{parent}{volume}{suffix}" for parent in ("", f"{vmid}/", f"images/{vmid}/") for suffix in suffixes]
-        found = [name for name in names if os.path.lexists(os.path.join(folder.path, name))]
+        vmid = volume["directory"] or volume["vmid"]
+        suffixes = [""] if name.rpartition(".")[2] in _FORMATS else ["", ".raw", ".img", ".qcow2"]
+        parents = ("", f"{vmid}/", f"images/{vmid}/") if vmid else ("",)
+        names = [f"{parent}{name}{suffix}" for parent in parents for suffix in suffixes]
+        # As `vma extract` calls them. These names do not tell the VM, so they only count next to its configuration.
+        names += [] if directory else [f"disk-drive-{key}.raw", f"disk-drive-{key}-backup.raw"]
+        return folder, [name for name in names if os.path.lexists(os.path.join(folder.path, name))]
+
+    def _image(self, key: str, volume: re.Match[str]) -> Part:
+        folder, found = self._found(key, volume)
         if not found:
             raise ValidationError(
-                f"{self._label}: {volume} of {key} is not in {folder.path}; copy it there, or set the directory of "
-                f"'{storage}' in storages."
+                f"{self._label}: {volume['name']} of {key} is not in {folder.path}; copy it there, or set the "
+                f"directory of '{volume['storage']}' in storages."
             )
         if len(found) > 1:
             raise ValidationError(f"{folder.path} has {' and '.join(found)} for {key}; move all but one away.")

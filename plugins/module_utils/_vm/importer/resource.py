@@ -22,9 +22,11 @@ from ..lifecycle.facts import vm_facts
 from ..lifecycle.plan_context import PlanContext
 from ..lifecycle.resource import converge_vms
 from ..lifecycle.spec import VmSpec, check_vm_name
-from ..lifecycle.state import VmState, config_of
+from ..lifecycle.state import VmState, config_of, require_domain
 from .changes import Run
+from .firmware import read_state
 from .model import ForeignVm
+from .native_xml import drop_lost_xml
 from .plan import ImportPlanner
 from .source import location_of, read_source
 from .spec import ImportSpec
@@ -44,6 +46,7 @@ def import_vm(host: Hypervisor, spec: ImportSpec, run: Run, dry_run: bool, diff:
         vm, origin = _read(host, spec, stack)
         name = spec.name or _own_name(vm)
         _check_origin(host, name, origin)
+        read_state(host, vm, stack)
 
         def plan_import(_spec: VmSpec, _earlier: VmState | None, context: PlanContext, plan: Plan) -> None:
             changes, domain = ImportPlanner(host, spec, name, origin, run, stack).plan(vm, context)
@@ -56,12 +59,14 @@ def import_vm(host: Hypervisor, spec: ImportSpec, run: Run, dry_run: bool, diff:
         _check_origin(host, name, origin)
     if planned and dry_run:
         outcome.facts = vm_facts(VmState(name, planned[0]), {})
+    if vm.definition is not None and not outcome.error:
+        drop_lost_xml(vm, planned[0] if planned else config_of(require_domain(host, name)))
     dropped = list(dict.fromkeys(vm.dropped))
     if planned and dropped:
         more = f", and {len(dropped) - _MAX_LISTED} more in the result 'dropped'" if dropped[_MAX_LISTED:] else ""
         outcome.plan.warnings.append(f"it does not get these settings: {', '.join(dropped[:_MAX_LISTED])}{more}.")
+        outcome.plan.warnings += vm.warnings
     result = single_result(outcome, "vm", diff)
-    del result["restart_required"]
     facts: dict[str, Any] = {"disks": [], "nics": [], **outcome.facts}
     # Without their images, the disks stay valid after a snapshot. Outside of a fleet, no purge deletes the VM.
     entry = {"name": name, "uuid": facts["uuid"], "fleet": facts["fleet"] or "", **vm_entry(facts, has_snapshots=True)}

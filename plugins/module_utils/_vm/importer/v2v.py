@@ -175,5 +175,7 @@ def parse_source(label: str, text: str) -> ForeignVm:
     vm.nics = [ForeignNic(nic[1], mac_option(label, nic[2] or "")) for nic in nics]
     for setting in (*devices.get("removable media", ()), *filter(values.get, ("CPU model", "display", "sound"))):
         vm.drop(setting)
-    vm.drop("settings that virt-v2v does not report", "such as UUID, UEFI variables, TPM, and limits")
+    vm.drop("settings that virt-v2v does not report", "such as UUID, TPM, and limits")
+    if "firmware" in vm.options:
+        vm.drop_variables()
     return vm

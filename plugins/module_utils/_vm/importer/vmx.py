@@ -36,7 +36,7 @@ _BUSES = ("scsi", "nvme", "sata", "ide")
 _READ = ("displayname", "annotation", "memsize", "numvcpus", "cpuid.corespersocket", "firmware", "guestos")
 _INTERNAL = re.compile(
     r"|config|virtualhw|uuid|vc|nvram|pcibridge[0-9]+|vmci0|hpet0|extendedconfigfile|cleanshutdown|softpoweroff|migrate"
-    r"|vmotion|monitor|toolsinstallmanager|vmxstats|vm|checkpoint|uefi|guestinfo|gui"
+    r"|vmotion|monitor|toolsinstallmanager|vmxstats|vm|checkpoint|uefi|guestinfo|gui|(?:host|guest|user)cpuid"
 )
 _EXTENT = re.compile(r'(?:RW|RDONLY)\s+([0-9]{1,15})\s+(FLAT|VMFS|SPARSE)\s+"([^"]+)"(?:\s+([0-9]{1,15}))?')
 _SPARSE = b"KDMV"
@@ -154,9 +154,9 @@ def _nic(label: str, settings: dict[str, str], key: str) -> ForeignNic:
 
 def _list_dropped(vm: ForeignVm, settings: dict[str, str], devices: list[str], present: list[str]) -> None:
     if "vtpm" in present:
-        vm.add_tpm("vtpm")
+        vm.add_tpm()
     if vm.options.get("firmware"):
-        vm.drop("UEFI variables", "the firmware starts with its defaults")
+        vm.drop_variables()
     for device in present:
         if (
             not any(pattern.fullmatch(device) for pattern in (_DRIVE, _CONTROLLER, _NIC, _INTERNAL))

@@ -50,3 +50,13 @@ def test_wrong_values_are_refused_or_dropped(tmp_path, value):
 def test_later_format(tmp_path):
     with pytest.raises(ValidationError, match="needs a later version"):
         read(tmp_path, b'{"format": 2}')
+
+
+def test_unknown_kind(tmp_path):
+    with pytest.raises(ValidationError, match="its kind is not"):
+        read(tmp_path, json.dumps({**MANIFEST, "kind": "VM"}).encode())
+
+
+def test_template_gets_the_settings_of_its_system(tmp_path):
+    vm = read(tmp_path, json.dumps({**MANIFEST, "os": "win11"}).encode())
+    assert (vm.options["os"], vm.disks[0].options["bus"], vm.nics[0].options["model"]) == ("win11", "virtio", "virtio")

@@ -76,6 +76,23 @@ def test_uefi(tmp_path, source, old, new, secure_boot):
     vm = read(write(tmp_path, source, old, new))
     assert (vm.options["firmware"], vm.options["secure_boot"]) == ("efi", secure_boot)
     assert "UEFI variables" in " ".join(vm.dropped)
+    assert "no UEFI boot entries" in " ".join(vm.warnings)
+
+
+@pytest.mark.parametrize(
+    ("volume", "file"),
+    [
+        ("local:100/windows.raw", "images/100/windows.raw"),
+        ("local:9/base-9-disk-0.raw/100/vm-100-disk-1.raw", "100/vm-100-disk-1.raw"),
+        ("zfs:base-9-disk-0/vm-100-disk-1", "vm-100-disk-1.img"),
+        ("local-lvm:vm-100-disk-1", "disk-drive-scsi1.raw"),
+    ],
+)
+def test_files_of_proxmox_volumes(tmp_path, volume, file):
+    folder = write(tmp_path, "proxmox", "local-lvm:vm-100-disk-1", volume)
+    (folder / file).parent.mkdir(parents=True, exist_ok=True)
+    (folder / "vm-100-disk-1").rename(folder / file)
+    assert read(folder).disks[1].parts[0].path == str(folder / file)
 
 
 @pytest.mark.parametrize(
