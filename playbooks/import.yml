@@ -1,5 +1,5 @@
 ---
-# Restores VMs (kvm_select) from their backups, or lists these. docs/restore.md describes the variables.
+# Creates a VM from one of another platform, or from an export. docs/import.md describes the variables.
 - name: Import a VM from another platform
   hosts: kvm_hosts
   gather_facts: false

@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from typing import Any
 
+from ...module_utils._core.entries import against_defaults
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._vm.importer.spec import passwords_in
 from .._adopt.files import yaml_text
@@ -18,6 +20,7 @@ from .plan import Plan, Reader, Step, check_is_on, read_state, refuse
 
 _VALUES = ("src", "name", "format", "pool", "project", "owner", "convert", "identity", "guest", "timeout")
 _MAPS = ("networks", "pools", "storages", "input_options")
+_OPTION = re.compile(rf"\b(set|correct|remove|in) ({'|'.join((*_VALUES, *_MAPS))})(?=[.,:]| to )")
 
 
 def _options(settings: Facts) -> dict[str, Any]:
@@ -37,7 +40,9 @@ def read(host: Reader) -> dict[str, Any]:
     if wanted != host.name and (wanted or len(host.active) > 1):
         return read_state(host)
     is_assigned = "project" in options or "owner" in options
-    preview = host.preview("kvm_import", **options, password=host.settings["import_password"] or None, usage=is_assigned)
+    preview = host.preview(
+        "kvm_import", **options, password=host.settings["import_password"] or None, usage=is_assigned
+    )
     keys = ("failed", "msg", "changed", "entry", "usage")
     return {**read_state(host), "import": {key: preview.get(key) for key in keys}}
 
@@ -55,7 +60,7 @@ def plan_import(cluster: Cluster) -> Plan:
     if name not in cluster.hosts:
         return Plan()
     preview = host.facts["import"]
-    refuse([preview["msg"]] if preview["failed"] else [])
+    refuse([_with_variables(preview["msg"])] if preview["failed"] else [])
     others = {other: found.vms for other, found in hosts.items() if found and other != name}
     owners = mac_usage(others)["owners"]
     silent = ", ".join(sorted({*cluster.silent, *(other for other, found in hosts.items() if not found)}))
@@ -66,6 +71,12 @@ def plan_import(cluster: Cluster) -> Plan:
     has_quotas = bool(preview["changed"] and preview["usage"]) and quotas.are_set(cluster)
     parts = {other: {"quotas": has_quotas} for other in hosts}
     return Plan([Step("import", [name])], {**parts, name: {"options": options, "quotas": has_quotas}}, notes)
+
+
+def _with_variables(message: str) -> str:
+    """Return an error of kvm_import with the variables of the playbook in the place of its options."""
+    message = message.replace("'identity: new'", "identity to new")
+    return _OPTION.sub(r"\1 kvm_import_\2", message.replace("set another name", "set name"))
 
 
 def check_quotas(cluster: Cluster) -> Plan:
@@ -93,5 +104,7 @@ def describe(cluster: Cluster) -> Plan:
     name = cluster.step["host"]
     result = cluster.hosts[name].results["imported"]
     dropped = ["Dropped settings:", *(f"  {line}" for line in result["dropped"])] if result["dropped"] else []
-    entry = yaml_text({"kvm_vms": [result["entry"]]}).splitlines()
-    return Plan(parts={name: {"lines": [*dropped, *entry]}})
+    # A default such as 'state: running' would start the VM while its source may still run.
+    kept = against_defaults({"disks": [], "nics": [], **result["vm"]}, cluster.hosts[name].settings["vm_defaults"])
+    entry = {**result["entry"], **{key: value for key, value in kept.items() if key not in result["entry"]}}
+    return Plan(parts={name: {"lines": [*dropped, *yaml_text({"kvm_vms": [entry]}).splitlines()]}})

@@ -36,7 +36,13 @@ def imported(result):
 def test_ova(importer):
     result = run(f"{OVA} --limit h1".replace("/srv/import/web01.ova", importer.pack("ovirt")))
     importer.check_content(imported(result))
-    for text in ("kvm_vms:", f"- name: {importer.name}", "AutoStartup", f"{importer.name}: define VM"):
+    for text in (
+        "kvm_vms:",
+        f"- name: {importer.name}",
+        "AutoStartup",
+        "state: present",
+        f"{importer.name}: define VM",
+    ):
         assert text in result.output
 
 
@@ -45,6 +51,7 @@ def test_proxmox_in_a_cluster(importer, lab, run_module):
     vm.sh("mkdir storage; mv proxmox/images storage")
     command = PROXMOX.replace("/srv/import/100.conf", src).replace("/mnt/proxmox", f"{vm.directory}/storage")
     assert "kvm_import_host is missing" in run(command.replace("-e kvm_import_host=h1", ""), 2).output
+    assert "map them in kvm_import_networks" in " ".join(run(command, 2, kvm_import_networks={}).output.split())
     other = {"name": f"{vm.name}-other", "memory": "32MiB", "disks": []}
     assert_success(run_module("h2", "kvm_vm", **other, nics=[{"bridge": "lo", "mac": foreign.MACS[1]}]))
     try:
@@ -58,10 +65,33 @@ def test_proxmox_in_a_cluster(importer, lab, run_module):
     assert not any(run(command).changed.values())
 
 
+def test_quotas(importer, lab, run_module):
+    vm, command = importer, OVA.replace("/srv/import/web01.ova", importer.pack("ovirt"))
+    other = {"name": f"{vm.name}-other", "memory": "32MiB", "vcpus": 3, "disks": [], "nics": [], "project": "t-import"}
+    assert_success(run_module("h2", "kvm_vm", **other))
+
+    def limited(code, options="", **limits):
+        variables = {"kvm_import_project": "t-import", "kvm_quotas": [{"project": "t-import", **limits}]}
+        return run(f"{command} {options}", code, **variables)
+
+    try:
+        assert "the limit is 4, 3 is in use, and 2 is requested" in limited(2, vcpus=4).output
+        assert "7MiB is requested" in limited(2, "--check", storage="6MiB").output
+        assert vm.volumes() == []
+        result = limited(0, vcpus=5)
+        assert re.search(r"project t-import +vcpus +5 +3 +5", result.output)
+        assert imported(result)["entry"]["project"] == "t-import"
+        assert not any(limited(0, vcpus=1).changed.values())
+    finally:
+        remove_all(lab.libvirt("h2"), vm.name)
+
+
 def test_vcenter_with_a_stand_in(importer):
     importer.install("nbdkit", NOTHING)
     importer.install("virt-v2v", FETCH)
     command = f"{VCENTER} --limit h1 -vvv".replace("app01", importer.name).replace("example.com", "invalid")
+    limited = {"kvm_import_owner": "t-import", "kvm_quotas": [{"owner": "t-import", "storage": "1TiB"}]}
+    assert "the size of these disks cannot be read" in run(command.replace(" --limit h1", ""), 2, **limited).output
     result = run(command, kvm_import_password=PASSWORD)
     importer.check_content(imported(result))
     assert importer.sh("cat password") == PASSWORD
