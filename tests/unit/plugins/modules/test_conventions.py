@@ -81,7 +81,7 @@ def test_results_with_a_plan_have_the_common_keys():
     modules = [module for module in ALL if "plan" in results_of(module)]
     assert "kvm_vm" in modules
     lacking = [module for module in modules if "restart_required" not in results_of(module)]
-    assert set(lacking) <= {"kvm_export", "kvm_import"}
+    assert lacking == []
     assert {results_of(module)["plan"]["type"] for module in modules} == {"list"}
     for_several = [module for module in modules if {"names", "vms"} & set(spec_of(module))]
     # Its names are those of one host.
