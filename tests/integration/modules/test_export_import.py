@@ -11,7 +11,7 @@ import pytest
 
 from tests.integration.support.backups import saved
 from tests.integration.support.exports import exported
-from tests.integration.support.fixtures import TEMPLATE, assert_success
+from tests.integration.support.fixtures import TINY, assert_success
 from tests.integration.support.marks import disk, marked
 
 __all__ = ["exported", "marked", "saved"]
@@ -81,9 +81,19 @@ def test_vm_of_another_tool_keeps_its_system_and_lists_other_xml(exported):
     assert after["clock"]["offset"] == before["clock"]["offset"] == "utc"
 
 
-def test_template_becomes_a_vm_with_a_nic(exported):
-    result = import_task(exported, exported.export(templates=[TEMPLATE])["path"], name=exported.name)
-    assert [nic["network"] for nic in assert_success(result)["vm"]["nics"]] == ["default"]
+def test_template_becomes_a_vm_like_its_clones(exported):
+    template, clone = f"{exported.name}-template", exported.other("clone")
+    source = {"src": TINY, "pool": exported.pool, "os": "win11"}
+    assert_success(exported.modules(exported.host, "kvm_template", name=template, version="1", **source))
+    clone.ensure(template=template, pool=exported.pool)
+
+    assert_success(import_task(exported, exported.export(templates=[template])["path"], name=exported.name))
+
+    imported, cloned = (
+        (*(vm[key] for key in ("vcpus", "memory", "firmware", "clock", "tpm")), [nic["model"] for nic in vm["nics"]])
+        for vm in (options_of(exported), options_of(clone))
+    )
+    assert imported == cloned
 
 
 @pytest.mark.parametrize("export_format", ["ovirt", "vmware"])

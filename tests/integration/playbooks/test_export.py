@@ -44,4 +44,4 @@ def test_incomplete_variables(exported):
     exported.create(state="stopped")
     assert "Set kvm_export_dest" in run(exported, FOR_VMWARE.replace("kvm_export_dest", "x"), 2).output
     assert "Set kvm_select" in run(exported, FOR_VMWARE.replace("kvm_select", "x"), 2).output
-    assert "no host has 'none'" in run(exported, EXPORT.replace("debian", "none"), 2).output
+    assert "no host has 'none'" in run(exported, EXPORT.replace("debian", "none"), 2).failures()[0]

@@ -8,14 +8,17 @@ from __future__ import annotations
 import os
 import uuid
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import field, replace
 from hashlib import sha256
 from typing import Any
 
 from ..._core.dataclass import dataclass
-from ..._core.errors import ValidationError
+from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.text import to_json
+from ..._core.units import GIB, format_size
+from ..._storage.osinfo.requirements import os_requirements
 from ..._storage.usage.layered_image import Layer
 from ..._template.library.library import check_schema_version, find_template
 from ..._xml.domain.devices.disk import ROOT, seed_disk, source_of, target_of
@@ -148,6 +151,16 @@ def definition_files(subject: Subject) -> dict[str, bytes]:
     return {DOMAIN: to_xml(portable_domain(subject.vm)).encode()} if subject.vm else {}
 
 
+def _sizes(system: str) -> dict[str, Any]:
+    """Return the vCPUs and the memory of the clones of a template that has no defaults for them."""
+    vcpus = memory = None
+    if system:
+        with suppress(KvmError):
+            requirements = os_requirements(system)
+            vcpus, memory = requirements.vcpus, requirements.memory
+    return {"vcpus": vcpus or 1, "memory": format_size(memory or GIB)}
+
+
 def _read_template(host: Hypervisor, reference: str) -> Subject:
     template = find_template(host, reference)
     check_schema_version(template)
@@ -160,8 +173,7 @@ def _read_template(host: Hypervisor, reference: str) -> Subject:
     if root.get("name", ROOT) != ROOT:
         root = next((disk for disk in others if disk.get("name") == ROOT), {})
     options = {
-        "vcpus": 1,
-        "memory": "1GiB",
+        **_sizes(template.os or ""),
         "nics": [{"network": "default"}],
         **({"description": template.description} if template.description else {}),
         **_without(defaults, ("pool", "cloud_init")),
