@@ -19,8 +19,8 @@ from typing import Any, BinaryIO
 # Seconds between the signal that asks a program to stop, and SIGKILL.
 GRACE = 60.0
 POLL = 0.2
-# Maximum seconds for a program, such as all tests of a directory on a busy machine.
-LIMIT = 3600.0
+# Maximum seconds for a program, such as all tests of a directory on a busy machine, in the quick and the full tier.
+QUICK_LIMIT, LIMIT = 3600.0, 12 * 3600.0
 TIMED_OUT = 124
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
@@ -165,7 +165,7 @@ class Runner:
 
         Options are `cwd`, `env`, and `limit` in seconds. The exit code is 127 if the program cannot be started.
         """
-        limit = options.pop("limit", LIMIT)
+        limit = options.pop("limit", QUICK_LIMIT if self.quick else LIMIT)
         try:
             with self.started(name, command, **options) as process, self.log(name).open("rb") as log:
                 return show(process, log, limit)
