@@ -67,3 +67,5 @@ def additions(new: Interfaces) -> Iterator[list[str]]:
     if steps:
         yield ["systemctl", "enable", "--now", "--quiet", "openvswitch-switch"]
         yield [*_VSCTL, *(word for step in steps for word in ("--", *step.split()))]
+        # Open vSwitch writes back the flags that it has read, and can so undo that systemd-networkd has set a link up.
+        yield from (["ip", "link", "set", "dev", name, "up"] for name in new if new[name].is_created_as(OVS, OVS_PORT))
