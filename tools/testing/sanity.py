@@ -22,11 +22,7 @@ SYSTEM_PATH = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/s
 UNAVAILABLE = re.compile(r"sanity::(compile|empty-init|import|pslint|shellcheck)-python-[\d.]+ \(skipped\)")
 # The oldest Python that the collection supports on hosts.
 OLDEST = (3, 9)
-# The test `import` starts Python for each file. In the quick tier, the libraries are only imported by their plugins.
-QUICK = (
-    ("--skip-test", "import"),
-    ("--test", "import", "--exclude", "plugins/module_utils/", "--exclude", "plugins/plugin_utils/"),
-)
+LIBRARIES = ("--exclude", "plugins/module_utils/", "--exclude", "plugins/plugin_utils/")
 GET_PIP = '''\
 """Replacement for get-pip.py that installs pip from the package index of this machine."""
 import os
@@ -85,16 +81,25 @@ def prepare_home(home: Path, runner: Runner) -> None:
     (directory / "pip.conf").write_text(pipsettings.for_pip(settings), encoding="utf-8")
 
 
+def supported() -> list[pythons.Python]:
+    """Return the Python interpreters of this machine that hosts can have, the oldest first."""
+    interpreters = [python for python in pythons.installed() if python.ensurepip and not python.in_venv]
+    return sorted((python for python in interpreters if python.version >= OLDEST), key=lambda python: python.version)
+
+
+def quick_runs() -> list[tuple[str, ...]]:
+    """The test `import` starts Python for each file. The quick tier only imports the plugins, with the oldest one."""
+    oldest = ".".join(map(str, supported()[0].version[:2]))
+    return [("--skip-test", "import"), ("--test", "import", "--python", oldest, *LIBRARIES)]
+
+
 def search_path(runner: Runner) -> str:
     """Return a PATH with .venv, and the oldest and newest supported Python of this machine.
 
     ansible-test imports all modules with each Python that it finds. It fails with the shims of version managers.
     """
-    interpreters = [python for python in pythons.installed() if python.ensurepip and not python.in_venv]
-    supported = sorted(
-        (python for python in interpreters if python.version >= OLDEST), key=lambda python: python.version
-    )
-    directories = [str(Path(python.path).parent) for python in (*supported[:1], *supported[-1:])]
+    interpreters = supported()
+    directories = [str(Path(python.path).parent) for python in (*interpreters[:1], *interpreters[-1:])]
     return os.pathsep.join(dict.fromkeys([str(runner.bin), *directories, *SYSTEM_PATH]))
 
 
@@ -114,7 +119,7 @@ def sanity(runner: Runner) -> Counts:
     with (home / "lock").open("w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         copy_tree(runner.root, of_collection(tracked(runner.root)), tree)
-        runs = zip(("sanity", "sanity-import"), QUICK if runner.quick else [()])
+        runs = zip(("sanity", "sanity-import"), quick_runs() if runner.quick else [()])
         code = max(runner.run(name, [*command, *options], cwd=tree, env=env) for name, options in runs)
         counts = of_junit((tree / "tests" / "output" / "junit").glob("*.xml"))
     return drop_unavailable(counts).with_exit(code, "ansible-test sanity")

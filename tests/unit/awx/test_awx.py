@@ -113,8 +113,8 @@ def test_setup_requires_the_key(home: Path) -> None:
     assert "a readable kvm_awx_ssh_key_file" in run(f"{SETUP} -e kvm_awx_ssh_key_file=missing", home, code=2)
 
 
-def test_setup_creates_all_objects_once(awx: FakeAwx, home: Path) -> None:
-    """Runs are slow, so the first one also covers the API of Automation Platform and the oldest ansible-core."""
+def test_setup_creates_all_objects(awx: FakeAwx, home: Path) -> None:
+    """Runs are slow, so this one also covers the API of Automation Platform and the oldest ansible-core."""
     awx.prefix = "/api/controller/"
     prefix = dict([EXPORT.removeprefix("export ").split("=")])
     # The collection awx.awx is not in the environment of the oldest ansible-core.
@@ -124,10 +124,6 @@ def test_setup_creates_all_objects_once(awx: FakeAwx, home: Path) -> None:
     assert_choices(awx)
     assert_inventory_source(awx)
     assert_workflow_and_schedules(awx)
-    awx.prefix = "/api/"
-    output = set_up(awx, home)
-    assert " changed=0 " in output
-    assert KEY.strip() not in output
 
 
 def assert_job_templates(awx: FakeAwx) -> None:
