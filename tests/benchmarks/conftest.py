@@ -24,6 +24,11 @@ def table() -> Table:
     return RESULTS
 
 
+def pytest_collection_modifyitems(items):
+    """The failovers reset the lab, so the other benchmarks would lose their prepared host."""
+    items.sort(key=lambda item: item.path.name == "test_failover.py")
+
+
 def pytest_terminal_summary(terminalreporter: Any) -> None:
     """Print the table after the last benchmark. pytest captures all earlier output."""
     terminalreporter.section("results")
