@@ -116,5 +116,5 @@ def test_site_without_changes(lab, table):
                 remove_all(lab.libvirt(host), name)
     tasks, lines = cost.output.count("\nTASK "), len(cost.output.splitlines())
     table.add("site without changes, 3 hosts of the lab (CPU time)", cost.seconds, f"{tasks} tasks, {lines} lines")
-    assert ("No changes." in cost.output, "skipping" in cost.output) == (True, False)
+    assert ("No changes." in cost.output, "skipping" in cost.output) == (True, False), cost.output
     assert (tasks <= 30, lines <= 120) == (True, True)
