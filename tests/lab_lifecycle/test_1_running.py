@@ -50,7 +50,7 @@ def test_shared_storage_is_mounted_on_all_hosts(running_lab: SecondLab) -> None:
     running_lab.execute("h1", "sh", "-c", "echo seen >/srv/shared/seen")
     for host in ("h2", "h3"):
         assert running_lab.execute(host, "cat", "/srv/shared/seen") == "seen"
-        assert running_lab.execute(host, "stat", "--file-system", "--format=%T", "/srv/shared") == "fuseblk"
+        assert running_lab.execute(host, "findmnt", "-no", "FSTYPE", "/srv/shared") == "fuse.glusterfs"
 
 
 def test_power_failure_keeps_the_disk_of_a_host(running_lab: SecondLab) -> None:
