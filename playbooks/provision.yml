@@ -13,7 +13,7 @@
       tags: [always]
 
     - name: Manage VMs
-      ansible.builtin.import_tasks: tasks/site/fleet.yml
+      ansible.builtin.import_tasks: tasks/site/fleet_with_rights.yml
 
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

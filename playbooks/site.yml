@@ -15,14 +15,12 @@
       tags: [always]
 
     - name: Include the parts that the inventory uses
-      ansible.builtin.include_tasks: tasks/site/{{ __kvm_part }}.yml
-      loop: "{{ __kvm_site.used | reject('eq', 'fleet') }}"
+      ansible.builtin.include_tasks:
+        file: tasks/site/{{ __kvm_part }}{{ '_with_rights' if __kvm_part == 'fleet' and 'access' in __kvm_site.used else '' }}.yml
+      loop: "{{ __kvm_site.used }}"
       loop_control:
         loop_var: __kvm_part
       tags: [always]
-
-    - name: Manage VMs
-      ansible.builtin.import_tasks: tasks/site/fleet.yml
 
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

@@ -32,7 +32,7 @@ def test_order_and_tags_of_site() -> None:
         "templates",
         "backup",
         "access",
-        *["vms"] * 3,
+        "vms",
     ]
 
 
