@@ -15,9 +15,9 @@
       tags: [always]
 
     - name: Include the parts that the inventory uses
-      ansible.builtin.include_tasks:
-        file: tasks/site/{{ __kvm_part }}{{ '_with_rights' if __kvm_part == 'fleet' and 'access' in __kvm_site.used else '' }}.yml
-      loop: "{{ __kvm_site.used }}"
+      ansible.builtin.include_tasks: tasks/site/{{ __kvm_part }}.yml
+      # Not in the file name: Ansible evaluates that again for imports in the file, without registered variables.
+      loop: "{{ __kvm_site.used | map('replace', 'fleet', 'fleet_with_rights' if 'access' in __kvm_site.used else 'fleet') }}"
       loop_control:
         loop_var: __kvm_part
       tags: [always]
