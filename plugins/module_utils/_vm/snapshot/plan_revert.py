@@ -68,8 +68,9 @@ def discarded(snapshot: Snapshot, has_memory: bool) -> str:
 def _require_snapshot(vm: VmWithSnapshots, name: str) -> Snapshot:
     snapshot, label = vm.snapshot(name), f"VM '{vm.state.name}'"
     if snapshot is None:
-        names = ", ".join(found.name for found in vm.snapshots) or "none"
-        raise ValidationError(f"{label} has no snapshot '{name}'; choose one of: {names}.")
+        names = ", ".join(found.name for found in vm.snapshots)
+        cure = f"choose one of: {names}" if names else "it has none, so check the name of the VM"
+        raise ValidationError(f"{label} has no snapshot '{name}'; {cure}.")
     if snapshot.is_external and set(snapshot.disks) - set(snapshot.overlays):
         raise ValidationError(
             f"{label}: snapshot '{name}' does not include all disks, or mixes internal and external ones, so the VM "
