@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from copy import deepcopy
 from dataclasses import replace
+from functools import cache, partial
 from typing import Any
 
 import libvirt
@@ -44,9 +45,11 @@ REQUIRED_OPTIONS: dict[str, dict[str, Any]] = {
 }
 
 
-def values_of(option: str) -> st.SearchStrategy[Any]:
-    """Return a strategy for the values of an option."""
-    return device_values(BY_OPTION[option]) if option in BY_OPTION else field_values(DomainProperties.fields[option])
+@cache
+def domains_with(option: str) -> st.SearchStrategy[Any]:
+    """Return a strategy for desired domains with one option. Most values are invalid, and a filter retries them."""
+    values = device_values(BY_OPTION[option]) if option in BY_OPTION else field_values(DomainProperties.fields[option])
+    return values.map(partial(desired_domain, option)).filter(lambda domain: domain is not None)
 
 
 def new_domain() -> Any:
@@ -56,16 +59,15 @@ def new_domain() -> Any:
     return libvirt_xml(tree)
 
 
-def desired_domain(option: str, value: Any) -> DesiredDomain:
-    """Return the desired domain for one option. Skip invalid values."""
+def desired_domain(option: str, value: Any) -> DesiredDomain | None:
+    """Return the desired domain for one option, or None if the value is invalid."""
     try:
         if option in BY_OPTION:
             devices = BY_OPTION[option].parse(value)
             return DesiredDomain({}, {option: [replace(device, extra={**IMAGE, **device.extra}) for device in devices]})
         return DesiredDomain(DomainProperties.normalize({**REQUIRED_OPTIONS.get(option, {}), option: value}))
     except ValidationError:
-        assume(False)
-        raise
+        return None
 
 
 def apply(desired: DesiredDomain, tree: Any) -> Any:
@@ -110,7 +112,7 @@ def _has_same_key(desired: dict[str, Any], current: dict[str, Any]) -> bool:
 @pytest.mark.parametrize("option", OPTIONS)
 @given(data=st.data())
 def test_result_is_independent_of_the_previous_value(option: str, data: st.DataObject) -> None:
-    first, second = (desired_domain(option, data.draw(values_of(option))) for _number in range(2))
+    first, second = (data.draw(domains_with(option)) for _number in range(2))
     start = new_domain()
     after = apply(second, apply(first, start))
     assert [edit.summary for edit in second.applied_to(after)[1]] == []
@@ -128,7 +130,7 @@ def test_several_options_are_idempotent(data: st.DataObject) -> None:
 
 def _desired_domain_with_options(options: list[str], data: st.DataObject) -> DesiredDomain:
     """Return a random desired domain for several options."""
-    parts = [desired_domain(option, data.draw(values_of(option))) for option in options]
+    parts = [data.draw(domains_with(option)) for option in options]
     machine = {name: value for part in parts for name, value in part.machine.items()}
     try:
         DomainProperties.check(machine)
