@@ -88,9 +88,13 @@ def supported() -> list[pythons.Python]:
 
 
 def quick_runs() -> list[tuple[str, ...]]:
-    """The test `import` starts Python for each file. The quick tier only imports the plugins, with the oldest one."""
+    """Return the options of the two runs of the quick tier, which leaves out the slowest tests.
+
+    The test `import` starts Python for each file, so only the plugins are imported, with the oldest one. Instead of
+    `pylint`, the stage lint has ruff and mypy.
+    """
     oldest = ".".join(map(str, supported()[0].version[:2]))
-    return [("--skip-test", "import"), ("--test", "import", "--python", oldest, *LIBRARIES)]
+    return [("--skip-test", "import", "--skip-test", "pylint"), ("--test", "import", "--python", oldest, *LIBRARIES)]
 
 
 def search_path(runner: Runner) -> str:
