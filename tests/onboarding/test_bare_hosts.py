@@ -102,8 +102,10 @@ def test_demo_installs_the_documented_packages(lab: Lab) -> None:
     assert [text for text in ('"name":"db01"', 'id="history-hosts"') if text not in page.read_text()] == []
     assert page.stat().st_mode & 0o004
     assert not re.search("is skipped|deprecat", demo.stderr, re.I), demo.stderr
-    (documented,) = re.findall(r"^\| `minimal` \|(.*?)\|", (ROOT / "roles/host_onboarding/README.md").read_text(), re.M)
-    assert set(lab.exec("h2", "apt-mark", "showmanual").split()) - before == set(documented.split()) - before
+    release = lab.exec("h2", "cut", "-d.", "-f1", "/etc/debian_version").strip()
+    row = rf"^(?:\| Debian {release}[^|]*)?\| `minimal` \|(.*?)\|"
+    documented = " ".join(re.findall(row, (ROOT / "roles/host_onboarding/README.md").read_text(), re.M)).split()
+    assert set(lab.exec("h2", "apt-mark", "showmanual").split()) - before == set(documented) - before
 
 
 def test_commands_after_the_demo() -> None:
