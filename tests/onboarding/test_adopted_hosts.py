@@ -104,7 +104,8 @@ def test_site_changes_nothing(project: Cluster) -> None:
     preview = project.run(PREVIEW)
     assert "+ - name: web01" in preview
     assert not (project.directory / "adopted").exists()
-    output = project.run(ADOPT)
+    # With callback_result_format=yaml, Ansible doubles the quotes.
+    output = project.run(ADOPT).replace("''", "'")
     assert changes(output) == changes(preview)
     assert "VM 'plugged' is listed without its settings, because site would detach disk vdb" in output
     assert "VM 'transient' is left out" in output
