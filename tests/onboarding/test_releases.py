@@ -59,7 +59,7 @@ class Release:
         self._reload()
 
     def _reload(self) -> None:
-        modules._archive.cache_clear()
+        modules.module_archive.cache_clear()
         for host in self.cluster.hosts:
             self.cluster.modules.disconnect(host)
 
