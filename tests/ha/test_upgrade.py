@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import shlex
 import signal
 import subprocess
@@ -148,14 +147,16 @@ def test_each_run_continues_where_the_last_one_was_killed(cluster, updates):
         kill(cluster, lambda: updates.versions()[0] == "2", variables)
         assert cluster.boots() == boots
 
+        # Pacemaker would fence a host that is shut down while it joins.
+        updates.shell("h1", "systemctl disable corosync pacemaker")
         kill(cluster, lambda: cluster.boots() != boots, variables)
         run_lab("stop", "h1")
         assert "h1 has not answered since an upgrade has rebooted it" in text(run(cluster, UPGRADE, 4, **variables))
-        eventually(lambda: re.search(r"Total votes: +2", cluster.shell("h2", "corosync-quorumtool -s", check=False)))
         refused = run(cluster, f"{UPGRADE} --limit=!h1", 2, **variables)
         assert "Without h2, the cluster has 1 of the 2 votes" in text(refused)
         assert is_unchanged(refused)
         run_lab("start", "h1")
+        cluster.shell("h1", "systemctl enable --now corosync pacemaker")
         cluster.wait_until_healthy()
         boots = cluster.boots()
 
