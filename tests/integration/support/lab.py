@@ -48,7 +48,8 @@ class Lab:
         """Run a command on a host, and return its output. If `check` is set, a nonzero exit code raises an error with
         the error output.
         """
-        process = subprocess.run(self.ssh(host, *command), capture_output=True, text=True, check=False, input=stdin)
+        ssh = self.ssh(host, *command)
+        process = subprocess.run(ssh, capture_output=True, text=True, errors="replace", check=False, input=stdin)
         if check and process.returncode:
             raise AssertionError(f"{host}: {shlex.join(command)} ended with {process.returncode}: {process.stderr}")
         return process.stdout
