@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
 import tempfile
 import threading
 from collections.abc import Iterator
@@ -59,10 +60,18 @@ class Writer:
         return holders
 
     def is_locked(self) -> bool:
-        """Return whether the storage refuses another host even a shared lock of the lease."""
+        """Return whether the storage refuses another host even a shared lock of the lease.
+
+        A host whose link has just returned gets other errors, until it is connected to the storage again.
+        """
         other = next(host for host in self.cluster.hosts if host != self.host)
         code = f"import fcntl; fcntl.lockf(open('{self.lease}'), fcntl.LOCK_SH | fcntl.LOCK_NB)"
-        return "BlockingIOError" in self.cluster.shell(other, f'python3 -c "{code}" 2>&1', check=False)
+
+        def answer() -> list[str]:
+            output = self.cluster.shell(other, f'python3 -c "{code}" 2>&1 && echo granted', check=False)
+            return re.findall("BlockingIOError|granted", output)
+
+        return eventually(answer) != ["granted"]
 
     def check(self) -> None:
         """Wait until the guest has written and read again. It must be the only writer, and its host have the lease."""
