@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import base64
 import random
+import re
 import subprocess
 import time
 from collections.abc import Callable, Iterator
@@ -191,7 +192,7 @@ def test_paused_vm_whose_memory_was_already_sent(lab: Lab, run_module: Modules, 
     domain.coreDump(f"{folder}/dump")
     lab.exec(HOSTS[0], "rm", f"{folder}/dump")
     options: dict[str, Any] = {"name": NAME, "destination": HOSTS[1], "encryption": "none"}
-    assert RESUME in run_module(HOSTS[0], "kvm_migrate", **options)["msg"]
+    assert "resume the VM first" in run_module(HOSTS[0], "kvm_migrate", **options)["msg"]
     domain.resume()
     assert_success(run_module(HOSTS[0], "kvm_migrate", **options))
     check_completed(lab, run_module, options, folder, data)
@@ -281,6 +282,18 @@ def wait_for_post_copy(lab: Lab, domain: Any, results: list[dict[str, Any]]) -> 
         time.sleep(0.1)
 
 
+def daemon_of(lab: Lab, host: str) -> str:
+    lab.libvirt(host)
+    return lab.exec(host, "systemctl", "show", "libvirtd", "--value", "--property=MainPID")
+
+
+def reconnect(lab: Lab, error: str) -> None:
+    """Resume post-copy with the commands in an error."""
+    list_ports, resume = re.findall("`(.*?)`", error)
+    (port,) = re.findall(r":(49[12]\d\d) ", lab.exec(HOSTS[1], "sh", "-c", list_ports))
+    lab.exec(HOSTS[0], "sh", "-c", resume.replace("PORT", port))
+
+
 @pytest.mark.usefixtures("post_copy_allowed", "slow_network", "certificates")
 def test_fault_during_post_copy(lab: Lab, run_module: Modules, folder: str, post_copy_fault: str) -> None:
     """The VM continues with its memory if both processes exist. Otherwise, it is restarted from disk."""
@@ -292,6 +305,7 @@ def test_fault_during_post_copy(lab: Lab, run_module: Modules, folder: str, post
     while domain.info()[4] < 4e9:
         time.sleep(0.2)
     options: dict[str, Any] = {"name": NAME, "destination": HOSTS[1], "encryption": encryption, "post_copy": True}
+    daemon = daemon_of(lab, HOSTS[1])
     results: list[dict[str, Any]] = []
     with migration(run_module, results, **options):
         wait_for_post_copy(lab, domain, results)
@@ -299,6 +313,10 @@ def test_fault_during_post_copy(lab: Lab, run_module: Modules, folder: str, post
         restore_speed(lab)
     check_location(lab, str(results))
     (result,) = results
+    if inject is not kill_guest and 11_002_000 <= lab.libvirt(HOSTS[1]).getLibVersion() < 11_004_000:
+        result, message = run_module(HOSTS[0], "kvm_migrate", **options), "cannot resume the migration"
+        assert daemon_of(lab, HOSTS[1]) == daemon
+        reconnect(lab, result["msg"])
     returned = " ".join([result.get("msg", ""), result.get("connection", ""), *result.get("warnings", [])]).strip()
     assert message in returned if message else not returned, result
     if "restart libvirtd" in returned:

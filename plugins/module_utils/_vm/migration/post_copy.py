@@ -10,10 +10,11 @@ lost, and the VM is restarted from disk on the destination.
 
 from __future__ import annotations
 
+import shlex
 from dataclasses import field, replace
 
 from ..._core.dataclass import dataclass
-from ..._core.errors import KvmError
+from ..._core.errors import KvmError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import Change
@@ -27,6 +28,9 @@ from .state import VmOnHost, find_vm
 
 # Time in seconds for the network between the hosts to recover, and between two attempts.
 _RESUME_SECONDS, _INTERVAL = 60, 2
+# The daemon of libvirt 11.2 and 11.3 crashes on the destination if it is asked to resume a migration. QEMU can resume
+# it alone, but libvirt does not tell the port, and a wrong one could belong to the migration of another VM.
+_CRASHES_ON_RESUME = range(11_002_000, 11_004_000)
 
 
 def is_interrupted(here: VmOnHost | None, arrived: VmOnHost | None) -> bool:
@@ -74,11 +78,17 @@ class EndPostCopy(Change):
 
     def apply(self, host: Hypervisor) -> None:
         """Try to resume until the network has recovered. Raise WaitTimeoutError if it does not."""
-        problem = (
-            f"VM '{self.spec.name}' waits for memory that is still on this host. Do not stop it. The migration to "
-            f"{self.spec.host} could not be resumed"
-        )
-        wait_for(lambda: self._attempt(host), _RESUME_SECONDS, problem, _INTERVAL)
+        try:
+            wait_for(lambda: self._attempt(host), _RESUME_SECONDS, "", _INTERVAL)
+        except WaitTimeoutError as error:
+            raise WaitTimeoutError(
+                f"{self._waits} The migration to {self.spec.host} could not be resumed within {_RESUME_SECONDS} s; run "
+                "the task again when the network works."
+            ) from error
+
+    @property
+    def _waits(self) -> str:
+        return f"VM '{self.spec.name}' waits for memory that is still on this host. Do not stop it."
 
     def _attempt(self, host: Hypervisor) -> bool:
         """Return whether the VM runs completely on the destination."""
@@ -87,10 +97,13 @@ class EndPostCopy(Change):
             here, arrived = find_vm(host, self.spec.name), find_vm(peer(host, self.spec.uri), self.spec.name)
             if arrived is None or not is_interrupted(here, arrived):
                 return True
-            if here is not None and _can_resume(here, arrived):
+            crashes = arrived.domain.connect().getLibVersion() in _CRASHES_ON_RESUME
+            if here is not None and _can_resume(here, arrived) and not (crashes and here.post_copy_failed):
                 return self._resume(host, here)
         except (KvmError, libvirt.libvirtError):
             return False  # the network does not work, or the state has changed
+        if _can_resume(here, arrived):
+            raise KvmError(f"{self._waits} {self._manual_steps(arrived)}")
         self._restart(arrived)
         return True
 
@@ -115,6 +128,16 @@ class EndPostCopy(Change):
         parameters = connection_parameters(spec, encryption)
         controller.run(lambda vm: vm.migrateToURI3(spec.uri, parameters, flags))
         return True
+
+    def _manual_steps(self, arrived: VmOnHost) -> str:
+        """Return how to resume without libvirt. With TLS, the address must be the one that the migration has used."""
+        vm, address = shlex.quote(self.spec.name), self.spec.address or arrived.domain.connect().getHostname()
+        return (
+            f"libvirt 11.2 and 11.3 on {self.spec.host} cannot resume the migration. When the network works, run "
+            f"`ss -Hltnp | grep -w pid=$(cat /run/libvirt/qemu/{vm}.pid)` there, and take the port in the range for "
+            f'migrations. Run `virsh qemu-monitor-command {vm} migrate \'"uri":"tcp:{address}:PORT"\' '
+            "'\"resume\":true'` on this host with that PORT, and then run the task again."
+        )
 
     def _restart(self, arrived: VmOnHost) -> None:
         """End the incomplete process, and start the VM. Its process on the source cannot continue after post-copy."""
