@@ -13,7 +13,6 @@ import subprocess
 import time
 from contextlib import contextmanager
 
-from tests.integration.support.lab import NAME
 from tools import oslib
 from tools.link import ROOT
 
@@ -98,7 +97,8 @@ def chromium(home, authority=None):
     oslib.install(oslib.packages(ROOT, "browser"), print)
     network = ["unshare", "--net"]
     if authority:
-        network = ["nsenter", f"--net=/run/netns/{NAME}-ctl"]
+        # A worker of pytest-xdist selects its lab after the imports, see own_lab.py.
+        network = ["nsenter", f"--net=/run/netns/{os.environ.get('KVMOPS_LAB_NAME', 'kvmops')}-ctl"]
         (home / ".pki/nssdb").mkdir(parents=True)
         for arguments in (["-N", "--empty-password"], ["-A", "-n", "lab", "-t", "C,,", "-i", authority]):
             subprocess.run(["certutil", "-d", f"sql:{home}/.pki/nssdb", *arguments], check=True)
