@@ -177,10 +177,12 @@ def _connect_to_bridge(host: Hypervisor, domain: Any, port: Port, network: Any) 
         on_bridge.set("type", "bridge")
         on_bridge.find("source").set("bridge", bridge)
         domain.updateDeviceFlags(to_xml(on_bridge), LIVE)
-        domain.updateDeviceFlags(to_xml(port.own), LIVE)
+    # libvirt 11 can only change the isolation of a tap device that is in a bridge.
     if is_unplugged(host, tap):
         isolated = port.own.xpath("port/@isolated") or (port.in_network and network.xpath("port/@isolated"))
         _plug(host, tap, bridge, isolated == ["yes"])
+    if port.in_network:
+        domain.updateDeviceFlags(to_xml(port.own), LIVE)
 
 
 def _plug(host: Hypervisor, tap: str, bridge: str, isolated: bool) -> None:
