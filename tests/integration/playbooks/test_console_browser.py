@@ -90,7 +90,7 @@ def test_desktop_tablet_and_migration(browser, vm, run_module):
     assert_success(run_module("h1", "kvm_migrate", name=vm.name, destination="h2", encryption="none", timeout=600))
 
     assert "no longer runs on this host" in refusal(browser, old)
-    use(browser, replace(vm, host="h2"), "migrated", 2, DESKTOP)
+    use(browser, replace(vm, host="h2"), "arrival", 2, DESKTOP)
 
 
 def test_spice_with_a_password_and_without_a_port(browser, vm):
