@@ -33,7 +33,8 @@ COMPLETED = 3  # VIR_DOMAIN_JOB_STATS_COMPLETED | VIR_DOMAIN_JOB_STATS_KEEP_COMP
 def pool(lab: Lab, run_module: Modules, prepared_host: str) -> Iterator[str]:
     """A shared pool with the template of an idle guest."""
     for host in HOSTS:
-        assert_success(run_module(host, "kvm_pool", name=POOL, target=f"/srv/shared/{POOL}"))
+        # With the name of the pool, the cleanup would delete the directory as a volume of the pool of `site`.
+        assert_success(run_module(host, "kvm_pool", name=POOL, target="/srv/shared/migration-bench"))
     assert_success(run_module(prepared_host, "kvm_template", name=f"{POOL}-idle", pool=POOL, src=TINY))
     yield POOL
     for host in HOSTS:
