@@ -175,6 +175,7 @@ def test_fault_during_migration(lab: Lab, run_module: Modules, folder: str, faul
     with migration(run_module, results, **options):
         time.sleep(delay)
         inject(lab, HOSTS[index])
+    run_module.disconnect(HOSTS[index])
     check_location(lab, f"after {delay:.1f} s: {results}")
     result = run_module(HOSTS[0], "kvm_migrate", **options)
     # This depends on the moment of the fault.
