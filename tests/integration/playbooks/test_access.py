@@ -110,14 +110,15 @@ def test_log(lab, run_module, run):
     for command in ("list --all", f"reset {ALICE}", f"undefine {ALICE}", *[f"start {LENA}"] * 2, "list --all"):
         virsh(lab, "h1", "alice", command)
     lab.exec("h1", "journalctl", "--sync")
-    lines = lab.exec("h1", *shlex.split(LOG), f"--after-cursor={cursor}", "--output=cat").splitlines()
+    # With a filter, --after-cursor of systemd 252 skips the first match.
+    lines = lab.exec("h1", *shlex.split(LOG), f"--cursor={cursor}", "--output=cat").splitlines()
     assert [line.partition(" uuid=")[0] for line in lines] == [
         f'allowed user="alice" action=domain.reset vm="{ALICE}"',
         f'refused user="alice" action=domain.delete vm="{ALICE}"',
         f'refused user="alice" action=domain.getattr vm="{LENA}"',
     ]
     can_filter = int(lab.exec("h1", "systemctl", "--version").split()[1]) >= 253
-    own = lab.exec("h1", "journalctl", "--unit=libvirtd", f"--after-cursor={cursor}")
+    own = lab.exec("h1", "journalctl", "--unit=libvirtd", f"--cursor={cursor}")
     assert ("access denied" in own) != can_filter
 
 
