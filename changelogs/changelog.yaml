@@ -37,6 +37,8 @@ releases:
       - With netplan, the first run corrects how bridges get their MTU, which restarts
         systemd-networkd.
       bugfixes:
+      - kvm_host_network - no longer fail at the third change of a host within ten
+        seconds.
       - kvm_migrate - no longer crash libvirt 11.2 and 11.3 on the destination after
         an interrupted post-copy. The error has two commands that resume the migration.
       - kvm_network - reconnect running VMs on libvirt 11 when a restart of their

@@ -58,6 +58,14 @@ def test_management_address_moves_to_a_bridge(hosts: Hosts) -> None:
     assert hosts.shell("h2", "systemctl is-active kvmops-network-rollback.timer || true") == "inactive"
 
 
+def test_timer_starts_for_changes_in_quick_succession(hosts: Hosts) -> None:
+    """Restarts of the timer stand for the changes, which a slow machine would spread out."""
+    hosts.configure("h2", networks=[LAN])
+    timer = "kvmops-network-rollback.timer"
+    script = f"for _ in $(seq 12); do systemctl restart {timer}; done; systemctl is-active {timer}"
+    assert hosts.shell("h2", f"{script}; systemctl stop {timer}") == "active"
+
+
 WRONG_VLAN = {
     "uplinks": [{"name": "ovs0", "type": "ovs", "ports": ["eth0"], "datapath": "netdev"}],
     "networks": [{**LAN, "uplink": "ovs0", "vlan": 99, "addresses": {"h2": "10.77.0.12/24"}}],

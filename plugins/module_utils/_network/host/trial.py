@@ -105,12 +105,14 @@ class StartTrial(Change):
         units = "/etc/systemd/system"
         # A DHCP client that ifup starts must continue after the script.
         service = f"[Service]\nType=oneshot\nKillMode=process\nExecStart=/bin/sh {DIRECTORY}"
-        description = "[Unit]\nDescription=Roll back a network change that was not confirmed\n"
+        # systemd would refuse the sixth start within 10 s, and each change starts the timer twice.
+        unit = "[Unit]\nStartLimitIntervalSec=0\nDescription="
+        description = f"{unit}Roll back a network change that was not confirmed\n"
         timer = f"OnActiveSec={self.timeout}\nAccuracySec=100ms"
         return {
             _path("apply.sh"): self._apply_script(),
             _path("rollback.sh"): self._rollback_script(),
-            f"{units}/{_APPLY}.service": f"[Unit]\nDescription=Change the network\n{service}/apply.sh\n",
+            f"{units}/{_APPLY}.service": f"{unit}Change the network\n{service}/apply.sh\n",
             f"{units}/{_ROLLBACK}.service": f"{description}{service}/rollback.sh\n",
             f"{units}/{_ROLLBACK}.timer": f"{description}[Timer]\n{timer}\n[Install]\nWantedBy=timers.target\n",
         }
