@@ -89,7 +89,8 @@ def test_installer_of_osinfo_db(marked):
     """The host gets an operating system whose installer is on loopback, where nothing answers."""
     installers = {found["name"]: found["iso"] for found in marked.modules(HOST, "kvm_image_info")["installers"]}
     main = ("debian11", "fedora37", "almalinux9", "rocky9", "centos-stream9", "opensuse15.4", "ubuntu22.04")
-    assert [name for name in main if f"{name}-netinst" not in installers] == []
+    without_url = ["almalinux9"] if "bookworm" in marked.sh("cat", "/etc/os-release") else []
+    assert [name for name in main if f"{name}-netinst" not in installers] == without_url
     assert "Fedora-Server-netinst" in installers["fedora37-netinst"]
     url, directory = "http://127.0.0.1:9/wonder-netinst.iso", "/etc/osinfo/os/wonder.example"
     system = f"<short-id>wonder1</short-id><name>Wonder</name><media arch='x86_64'><url>{url}</url></media>"
