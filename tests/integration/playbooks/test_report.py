@@ -60,9 +60,9 @@ class Reporter:
         (found,) = [entry for entry in self.report[key] if entry["name"] == name]
         return found
 
-    def findings(self, prefix=PREFIX):
+    def findings(self, prefix=PREFIX, host=None):
         """Return the parameters by kind and object."""
-        own = (found for found in self.report["findings"] if prefix in found["object"])
+        own = (each for each in self.report["findings"] if prefix in each["object"] and host in (None, each["host"]))
         return {(found["kind"], found["object"].replace(PREFIX, "")): found["parameters"] for found in own}
 
 
@@ -203,7 +203,7 @@ def test_what_needs_attention(reporter, machine, lab, run_module, small_pool):
     }
     assert {"vcpus", "NIC"} <= {name.split()[0] for name in found["vm_restart", "changed"]["names"]}
     assert found["volumes_unused", "pool"]["names"] == ["orphan.qcow2"]
-    default = reporter.findings("default")
+    default = reporter.findings("default", "h1")
     assert f"{PREFIX}deleted" in default["trash", "default"]["names"]
     assert PREFIX not in str(default.get(("volumes_unused", "default")))
     assert (reporter.one("hosts", "h2")["state"], reporter.one("vms", f"{PREFIX}crashed")["state"]) == (
