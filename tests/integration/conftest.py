@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from tests.integration.support.cpu_time import fake_cpu_time
 from tests.integration.support.fixtures import lab, name_prefix, post_copy_allowed, prepared_host, run_module
 from tests.integration.support.inventories import run_ansible
 from tests.integration.support.own_lab import pytest_configure
@@ -12,6 +13,7 @@ from tests.integration.support.saved_modules import saved_modules
 from tests.integration.support.vms import vm
 
 __all__ = [
+    "fake_cpu_time",
     "lab",
     "name_prefix",
     "post_copy_allowed",

@@ -251,6 +251,7 @@ def secret(saved):
 
 
 @pytest.mark.parametrize(("image_format", "state"), [("qcow2", "paused"), ("qcow2", "stopped"), ("raw", "stopped")])
+@pytest.mark.usefixtures("fake_cpu_time")
 def test_encrypted_disk(saved, secret, image_format, state):
     options = "key-secret=k,iter-time=10"
     if image_format == "qcow2":

@@ -95,6 +95,7 @@ def test_virt_v2v_reads_the_ova(exported, export_format):
 
 @pytest.mark.parametrize("state", ["stopped", "paused"])
 @pytest.mark.parametrize("image_format", ["qcow2", "luks"])
+@pytest.mark.usefixtures("fake_cpu_time")
 def test_encrypted_disk_only_leaves_on_request(exported, secret, image_format, state):
     options = "encrypt.format=luks,encrypt.key-secret=k,encrypt.iter-time=10"
     options = options if image_format == "qcow2" else "key-secret=k,iter-time=10"

@@ -182,6 +182,7 @@ def secret(marked):
 
 
 @pytest.mark.parametrize(("image_format", "running"), [("raw", False), ("qcow2", True)])
+@pytest.mark.usefixtures("fake_cpu_time")
 def test_overlays_of_luks_disks_are_encrypted(marked, secret, image_format, running):
     options = "key-secret=k,iter-time=10"
     if image_format == "qcow2":
@@ -210,6 +211,7 @@ def test_overlays_of_luks_disks_are_encrypted(marked, secret, image_format, runn
     assert (marked.files(), marked.read()) == (["root"], 3)
 
 
+@pytest.mark.usefixtures("fake_cpu_time")
 def test_overlay_has_the_size_of_a_raw_disk_that_the_guest_has_encrypted(marked):
     key = ("--object", f"secret,id=k,data={PASSPHRASE}", "-o", "key-secret=k,iter-time=10")
     marked.define(disk(marked.image("root", "luks", *key), "vda", "raw"))

@@ -148,6 +148,7 @@ def test_pending_disks(marked):
         assert not clone.disk("vdc").xpath("backingStore/source")
 
 
+@pytest.mark.usefixtures("fake_cpu_time")
 def test_encrypted_disk(marked):
     secret = marked.lab.libvirt(marked.host).secretDefineXML("<secret/>")
     secret.setValue(PASSPHRASE.encode())

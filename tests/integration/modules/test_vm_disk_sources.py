@@ -109,24 +109,11 @@ def test_define_disks_on_unreachable_servers(vm: Vm, secrets: dict[str, Any]) ->
     assert "no secret with matching usage 'nobody's'" in vm.expect_error(disks=unknown)
 
 
-# QEMU measures the speed of the host in CPU time. On hosts as small as those of the lab, this occasionally fails.
-MEASUREMENT_ERROR = "Unable to get accurate CPU usage"
-
-
-def ensure_with_retries(vm: Vm, **options: Any) -> dict[str, Any]:
-    """Run kvm_vm, and repeat it if QEMU's measurement failed."""
-    for _attempt in range(12):
-        result = vm.modules(vm.host, "kvm_vm", name=vm.name, **options)
-        if not (result["failed"] and MEASUREMENT_ERROR in result["msg"]):
-            break
-    assert not result["failed"], result
-    return result
-
-
+@pytest.mark.usefixtures("fake_cpu_time")
 def test_encrypted_disk(vm: Vm, secrets: dict[str, Any]) -> None:
     secret, uuid = secrets["volume"].usageID(), secrets["volume"].UUIDString()
     disks = [{"size": "1MiB", "format": "raw", "encryption": {"secret": secret}}]
-    ensure_with_retries(vm, **BARE, state="paused", disks=disks)
+    vm.ensure(**BARE, state="paused", disks=disks)
     image = f"{IMAGES}/{vm.name}-root.raw"
     assert "file format: luks" in vm.lab.exec(vm.host, "qemu-img", "info", "-U", image)
     assert plan(vm.ensure(disks=disks)) == []

@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 
-from tests.integration.support.fixtures import HOST
+from tests.integration.support.fixtures import HOST, assert_success
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
 
@@ -190,10 +190,6 @@ def test_volume_in_use_is_not_wiped(lab: Lab, run_volume: RunVolume) -> None:
     assert sha256(lab, f"{PATH}/top") == before
 
 
-# QEMU measures the speed of the host in CPU time. On hosts as small as those of the lab, this occasionally fails.
-MEASUREMENT_ERROR = "Unable to get accurate CPU usage"
-
-
 @pytest.fixture
 def secret(lab: Lab) -> Iterator[Any]:
     usage = f"<usage type='volume'><volume>{POOL}</volume></usage>"
@@ -203,17 +199,8 @@ def secret(lab: Lab) -> Iterator[Any]:
     defined.undefine()
 
 
-def run_with_retries(call: RunVolume, name: str, **options: Any) -> dict[str, Any]:
-    """Run the module, and repeat it if QEMU's measurement failed."""
-    for _attempt in range(12):
-        result = call(name, **options)
-        if not (result["failed"] and MEASUREMENT_ERROR in result["msg"]):
-            break
-    assert not result["failed"], result
-    return result
-
-
 @pytest.mark.parametrize("image_format", ["qcow2", "raw"])
+@pytest.mark.usefixtures("fake_cpu_time")
 def test_encryption(lab: Lab, run_volume: RunVolume, secret: Any, image_format: str) -> None:
     options: dict[str, Any] = {
         "capacity": "4MiB",
@@ -223,7 +210,7 @@ def test_encryption(lab: Lab, run_volume: RunVolume, secret: Any, image_format: 
     assert plan(run_volume("locked", check=True, **options)) == [
         f"create volume locked in pool {POOL} (4MiB {image_format}, encrypted)"
     ]
-    result = run_with_retries(run_volume, "locked", **options)
+    result = assert_success(run_volume("locked", **options))
     assert (result["volume"]["encrypted"], result["volume"]["encryption"]) == (True, {"secret": secret.UUIDString()})
     info = image_info(lab, "locked")
     assert info["format"] == "luks" if image_format == "raw" else info["encrypted"]
@@ -233,8 +220,8 @@ def test_encryption(lab: Lab, run_volume: RunVolume, secret: Any, image_format: 
 
     run_volume("plain", capacity="4MiB", format=image_format)
     write_data(lab, "plain", image_format)
-    copy = run_with_retries(
-        run_volume, "copied", source={"name": "plain"}, format=image_format, encryption={"secret": POOL}
+    copy = assert_success(
+        run_volume("copied", source={"name": "plain"}, format=image_format, encryption={"secret": POOL})
     )
     assert (copy["volume"]["capacity"], copy["volume"]["encrypted"]) == ("4MiB", True)
     assert lab.exec(HOST, "ls", PATH).split() == ["copied", "locked", "plain"]
