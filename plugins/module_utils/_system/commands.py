@@ -18,6 +18,12 @@ from .files import DeleteFile, WriteFile
 # The journal of the host: an empty file for each operation that has begun but not ended. The role also writes to it.
 JOURNAL = "/var/lib/kvmops-datacenter/journal"
 RELOAD = ["systemctl", "daemon-reload"]
+# Older units of libvirt only send a signal, and this thread then reads the definitions again. It can undo a definition
+# that is made meanwhile. A pool that hangs also blocks the thread, so the wait ends after 30 s.
+_AWAIT_RELOAD = (
+    "pid=$(systemctl show --property=MainPID --value $0); "
+    "for _ in $(seq 300); do sleep 0.1; grep -qsx daemon-reload /proc/$pid/task/*/comm || break; done"
+)
 
 
 @dataclass(frozen=True)
@@ -130,4 +136,5 @@ def require_unmasked(units: Iterable[Unit]) -> None:
 def find_hooks(host: Hypervisor) -> list[list[str]]:
     """Return the commands after which a running libvirt calls new hooks."""
     units = read_units(host, "libvirtd.service", "virtqemud.service")
-    return [["systemctl", "reload", unit.name] for unit in units if unit.is_active]
+    names = [unit.name for unit in units if unit.is_active]
+    return [[*command, name] for name in names for command in (("systemctl", "reload"), ("sh", "-c", _AWAIT_RELOAD))]

@@ -128,3 +128,15 @@ def test_migration(guest: Vm) -> None:
     has_reasons = guest.lab.libvirt(guest.host).getLibVersion() >= 10_005_000
     assert events(guest) == ["after_stop", *(["after_migration"] if has_reasons else [])]
     assert bool(warnings) != has_reasons
+
+
+def test_task_ends_after_the_reload_of_libvirt(guest):
+    """A hook of the daemon makes the reload slow."""
+    script = f'#!/bin/sh\n[ "$2" != reload ] || {{ sleep 3; echo reloaded >> {LOG}; }}\n'
+    guest.lab.exec(guest.host, "install", "-D", "/dev/stdin", f"{HOOKS}/daemon", stdin=script)
+    try:
+        install(guest, [RECORD])
+        assert events(guest) == ["reloaded"]
+    finally:
+        guest.lab.exec(guest.host, "rm", f"{HOOKS}/daemon")
+        guest.lab.exec(guest.host, "systemctl", "reload", "libvirtd")
