@@ -202,9 +202,14 @@ def test_qcow2_variables_in_snapshots_and_trash(vm, form):
     check_mark(vm, path)
 
 
+def records_of(uuid):
+    """A host can still see a directory that another one has just deleted, so each VM has its own."""
+    return f"/srv/shared/{SHARED}/.records-{uuid}"
+
+
 def run_agent(vm, uuid, *arguments):
     """Run the resource agent as the member of a cluster, but without Pacemaker."""
-    member = json.dumps({"node": vm.host, "peers": {}, "directory": f"/srv/shared/{SHARED}/.records"})
+    member = json.dumps({"node": vm.host, "peers": {}, "directory": records_of(uuid)})
     vm.lab.exec(vm.host, "tee", f"{OUTSIDE}/member.json", stdin=member)
     agent = AGENT.read_text(encoding="utf-8").replace("/etc/kvmops-ha.json", f"{OUTSIDE}/member.json")
     library = AGENT.parents[3] / "plugins/module_utils/_libvirt/vm_record.py"
@@ -216,7 +221,8 @@ def run_agent(vm, uuid, *arguments):
 @QCOW2_FORMS
 def test_qcow2_variables_in_a_failover(vm, form):
     path, moved = define_with_qcow2_variables(vm, NVRAM, form), replace(vm, host=DESTINATION)
-    uuid, records = vm.domain.UUIDString(), f"/srv/shared/{SHARED}/.records"
+    uuid = vm.domain.UUIDString()
+    records = records_of(uuid)
     virsh(vm, "detach-disk", "vda", "--config")
     vm.lab.exec(vm.host, "mkdir", "-p", records)
     try:
