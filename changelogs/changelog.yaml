@@ -37,8 +37,8 @@ releases:
       - With netplan, the first run corrects how bridges get their MTU, which restarts
         systemd-networkd.
       bugfixes:
-      - Tasks that install a hook wait until libvirt has reloaded. On Debian 12, the
-        reload could undo the definition of a VM in the next task.
+      - Tasks that reload libvirt for a new hook wait up to 30 s for it. On Debian
+        12, the reload could undo the definition of a VM in the next task.
       - kvm_host_network - no longer fail at the third change of a host within ten
         seconds.
       - kvm_migrate - no longer crash libvirt 11.2 and 11.3 on the destination after
