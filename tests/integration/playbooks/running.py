@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import subprocess
 import tempfile
@@ -24,6 +25,7 @@ ANSIBLE = Path("ansible-playbook")
 
 # Result keys of modules that run in a loop, or for a list.
 _OBJECT_TYPES = ("network", "pool", "template")
+_WARNING = re.compile(r"^\[WARNING\]: .*(?:\n(?!\[[A-Z ]+\]|ERROR!).+)*", re.MULTILINE)
 
 Plans = dict[tuple[str, str, str], list[tuple[str, str]]]
 
@@ -110,7 +112,16 @@ def run_playbook(playbook: str | Path, variables: Mapping[str, Any], *options: s
             check=False,
         )
         results = [json.loads(line) for line in lines.read_text(encoding="utf-8").splitlines()]
-        return Run(process.returncode, process.stdout + process.stderr, results)
+        return Run(process.returncode, _as_text(process.stdout, process.stderr), results)
+
+
+def _as_text(results: str, messages: str) -> str:
+    """Return the output in the same form for all versions of Ansible.
+
+    ansible-core 2.18 wraps warnings, also after a hyphen, and only shows an error as YAML, which doubles its quotes.
+    """
+    messages = _WARNING.sub(lambda match: re.sub(r"(?<=\w-)\n", "", match[0]).replace("\n", " "), messages)
+    return results.replace("''", "'") + messages
 
 
 def _environment(lines: Path) -> dict[str, str]:

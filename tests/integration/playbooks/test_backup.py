@@ -98,7 +98,7 @@ def test_timers(vms):
     # The timer of the other host continues for a VM that has moved.
     often = [{"name": "nightly", "select": f"{NAME}-web, tag_none", "schedule": "*:*:0/10", "keep": {"last": 2}}]
     assert_success(web.modules("h3", "kvm_migrate", name=web.name, destination="h2", encryption="none"))
-    assert re.search("tag_none'+ selects no VM yet", run(TIMERS, kvm_backup_policies=often).output)
+    assert "tag_none' selects no VM yet" in run(TIMERS, kvm_backup_policies=often).output
     db.sh(
         "timeout",
         "600",
