@@ -73,8 +73,13 @@ def set_cluster_link(host: str, state: str) -> None:
     subprocess.run(["ip", "-n", namespace, "link", "set", f"{host}-stor", state], check=True)
 
 
+def status(*options: str) -> str:
+    """Return the state of the cluster. It is empty if Pacemaker is too busy to answer."""
+    return on("v3", " ".join(["crm_mon -1", *options]), check=False)
+
+
 def wait_until_online() -> None:
-    eventually(lambda: "Online: [ v1 v2 v3 ]" in on("v3", "crm_mon -1", check=False))
+    eventually(lambda: "Online: [ v1 v2 v3 ]" in status())
 
 
 def test_clocks_apart_are_refused() -> None:
@@ -110,12 +115,12 @@ def test_the_minority_resets_itself_before_its_vm_starts_elsewhere() -> None:
     before = boot_id("v1")
     with not_reset("v2", "v3"), is_reset("v1"):
         set_cluster_link("v1", "down")
-        eventually(lambda: "v1 (1): UNCLEAN" in on("v3", "crm_mon -1R"))
+        eventually(lambda: "v1 (1): UNCLEAN" in status("-R"))
         # From now on, the cluster may start the VM.
-        eventually(lambda: "OFFLINE: [ v1 ]" in on("v3", "crm_mon -1"))
+        eventually(lambda: "OFFLINE: [ v1 ]" in status())
         assert boot_id("v1", check=False) != before
         set_cluster_link("v1", "up")
-        eventually(lambda: re.search(rf"vm-{VM}\s.*Started v[23]", on("v3", "crm_mon -1")))
+        eventually(lambda: re.search(rf"vm-{VM}\s.*Started v[23]", status()))
     wait_until_online()
     running = [host for host in HOSTS if on(host, QEMU)]
     assert running in (["v2"], ["v3"])
