@@ -244,7 +244,10 @@ def test_host_with_vms_is_started_with_them(site):
     site.create("h3", "three", memory="64MiB")
     site.run(START.replace("running", "stopped"), kvm_shutdown_timeout=1, kvm_force_shutdown=True)
     eventually(lambda: not is_on("h3"))
-    assert "Not read: h3" in text_of(site.run("report", code=4))
+    # If the SSH connection is still open, become times out. For ansible-core 2.18, the host is then not unreachable.
+    report = play("report", site.variables)
+    assert report.code == (2 if "waiting for privilege escalation" in str(report.failures()) else 4), report.output
+    assert "Not read: h3" in text_of(report)
     assert "h3: switch on" in text_of(site.run(f"{START} --check"))
     site.run(START)
     assert site.names("h3") == [f"{PREFIX}three"]
