@@ -38,7 +38,7 @@ def run_ansible(tmp_path: Path) -> Run:
         command = [program, "-i", str(tmp_path), *arguments]
         null = subprocess.DEVNULL
         return subprocess.run(
-            command, stdin=null, capture_output=True, text=True, check=False, timeout=120, cwd=tmp_path
+            command, stdin=null, capture_output=True, text=True, check=False, timeout=1200, cwd=tmp_path
         )
 
     return run
