@@ -37,6 +37,8 @@ releases:
       - With netplan, the first run corrects how bridges get their MTU, which restarts
         systemd-networkd.
       bugfixes:
+      - Check mode chooses the same hosts for new VMs as the run if that run first imports
+        their template or creates their pool.
       - Tasks that reload libvirt for a new hook wait up to 30 s for it. On Debian
         12, the reload could undo the definition of a VM in the next task.
       - kvm_host_network - no longer fail at the third change of a host within ten

@@ -9,10 +9,12 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
+from ...module_utils._core.check_mode import AssumedObjects
 from ...module_utils._core.deprecated import current_arguments
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.units import parse_size
 from ...module_utils._libvirt.needs import DEFAULT_PAGE_SIZE
+from ...module_utils._template.library.library import version_key
 from ...module_utils._xml.domain.argument_spec import member_arguments
 from ...module_utils._xml.domain.devices.hostdev import HostDevice
 from .._placement.requests import assign
@@ -49,6 +51,8 @@ def place_new(
     spec = member_arguments()
     libraries = (host.state["templates"] or {} for host in cluster.hosts.values())
     known = {name: options for library in libraries for name, options in library.items()}
+    if cluster.check_mode:
+        _add_assumed(cluster, hosts, known)
     templates = {name: _current(spec, options) for name, options in known.items()}
     for name, options in wanted.items():
         vm = _current(spec, options)
@@ -66,6 +70,20 @@ def place_new(
     obvious = [name for name in new if len(hosts) == 1 or wanted[name]["host"]]
     notes = notes_of(result, {name for name in obvious if not explanations[name].get("overbooked")})
     return {name: explanations[name]["host"] for name in new}, [*skipped, *notes, *broken_notes(result["broken_rules"])]
+
+
+def _add_assumed(cluster: Cluster, hosts: Entries, templates: dict[str, Facts]) -> None:
+    """Add the pools and templates that earlier roles would create, so that check mode chooses the same hosts."""
+    labels = {name: options for name, options in templates.items() if ":" in name}
+    for name, host in cluster.hosts.items():
+        assumed = AssumedObjects.from_params({"assume_present": host.settings.get("assume_present")}, check_mode=True)
+        offered = {pool["name"]: pool for pool in hosts[name].get("pools", ())}
+        if assumed.pools:
+            hosts[name]["pools"] = list(({pool: {"name": pool} for pool in assumed.pools if pool} | offered).values())
+        for found in assumed.templates:
+            labels[f"{found['name']}:{found['version']}"] = {"pool": found["pool"], **(found.get("defaults") or {})}
+    for label in sorted(labels, key=lambda label: version_key(label.partition(":")[2])):
+        templates[label] = templates[label.partition(":")[0]] = labels[label]
 
 
 def _pinning(vm: Facts) -> str:

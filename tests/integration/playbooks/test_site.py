@@ -108,8 +108,8 @@ def cleanup(lab: Lab) -> Iterator[None]:
 
 
 @pytest.fixture(scope="module")
-def check_mode_run(lab: Lab) -> Run:
-    """A run in check mode, before any object exists."""
+def check_mode_run(lab: Lab, prepared_host: str) -> Run:
+    """A run in check mode, before any object exists. One host has the pool `default`, which must not attract VMs."""
     assert all_objects(lab) == {}
     return play("site", DATACENTER, "--check", "--diff")
 
@@ -149,7 +149,7 @@ def test_first_run_has_the_plans_of_check_mode(check_mode_run: Run, first_run: R
     assert {object_type for _host, object_type, _name in plans} == {"network", "pool", "template", "vm"}
     assert {name for _host, object_type, name in plans if object_type == "vm"} == {PREFIX + name for name in NAMES}
     for key in sorted({*expected, *plans}):
-        assert expected.get(key) == plans.get(key), key
+        assert expected.get(key) == plans.get(key), f"{key}\n{check_mode_run.output}\n{first_run.output}"
 
 
 def test_first_run_has_the_diffs_of_check_mode(check_mode_run: Run, first_run: Run) -> None:

@@ -81,6 +81,32 @@ def test_host_of_a_new_vm(options, values, host):
     assert hosts_of(provision([{**NEW, **options}], **values)) == {"new": host}
 
 
+OLD = {"pool": "default"}
+IMPORTED = {"name": "t", "version": "10", "pool": "ssd"}
+
+
+@pytest.mark.parametrize(
+    ("imported", "values", "host"),
+    [
+        pytest.param(IMPORTED, {}, "h3", id="new template in a new pool"),
+        pytest.param(IMPORTED, {"templates": {"t": OLD, "t:9": OLD}}, "h3", id="newer version"),
+        pytest.param(IMPORTED, {"templates": {"t": OLD, "t:11": OLD}}, "h2", id="older version"),
+        pytest.param({**IMPORTED, "defaults": OLD}, {}, "h2", id="defaults of the template"),
+        pytest.param(IMPORTED, {"check_mode": False}, "h2", id="nothing is assumed in a real run"),
+    ],
+)
+def test_check_mode_places_with_the_templates_that_the_run_would_import(imported, values, host):
+    values = {"check_mode": True, **only_h2(pools=[{"name": "default"}]), **values}
+    assumed = {"pools": [{"name": "ssd"}], "templates": [imported]}
+    assert hosts_of(provision([{**NEW, "template": "t"}], assume_present=assumed, **values)) == {"new": host}
+
+
+@pytest.mark.parametrize(("state", "host"), [("active", "h3"), ("absent", "h2")])
+def test_check_mode_places_with_the_pools_that_the_run_would_create(state, host):
+    values = {"assume_present": {"pools": [{"name": "ssd", "state": state}]}, **only_h2(pools=[{"name": "ssd"}])}
+    assert hosts_of(provision([{**NEW, "disks": [{"pool": "ssd"}]}], check_mode=True, **values)) == {"new": host}
+
+
 def test_existing_vms_stay_and_broken_rules_are_named():
     plan = provision([{"name": name} for name in "cde"], affinity=[{"name": "cd", "type": "apart", "vms": ["c", "d"]}])
     assert set(hosts_of(plan).values()) == {"h3"}
