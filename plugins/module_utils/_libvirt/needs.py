@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from .._core.units import libvirt_bytes
@@ -58,3 +59,9 @@ def _device(node: Any) -> str:
     if node.get("type") == "usb" and node.find("source/vendor") is not None:
         return f"{number('vendor/@id'):04x}:{number('product/@id'):04x}"
     return str(node.xpath("string(source/address/@uuid)"))
+
+
+def template_needs(pool: str, defaults: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the options that a template in a pool gives a VM, and that matter for its host."""
+    names = ("pool", "vcpus", "memory", "cpu", "memory_backing", "numatune", "nics")
+    return {"pool": pool, **{name: defaults[name] for name in names if name in defaults}}

@@ -13,7 +13,7 @@ from ...module_utils._core.check_mode import AssumedObjects
 from ...module_utils._core.deprecated import current_arguments
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.units import parse_size
-from ...module_utils._libvirt.needs import DEFAULT_PAGE_SIZE
+from ...module_utils._libvirt.needs import DEFAULT_PAGE_SIZE, template_needs
 from ...module_utils._template.library.library import version_key
 from ...module_utils._xml.domain.argument_spec import member_arguments
 from ...module_utils._xml.domain.devices.hostdev import HostDevice
@@ -81,7 +81,7 @@ def _add_assumed(cluster: Cluster, hosts: Entries, templates: dict[str, Facts]) 
         if assumed.pools:
             hosts[name]["pools"] = list(({pool: {"name": pool} for pool in assumed.pools if pool} | offered).values())
         for found in assumed.templates:
-            labels[f"{found['name']}:{found['version']}"] = {"pool": found["pool"], **(found.get("defaults") or {})}
+            labels[f"{found['name']}:{found['version']}"] = template_needs(found["pool"], found.get("defaults") or {})
     for label in sorted(labels, key=lambda label: version_key(label.partition(":")[2])):
         templates[label] = templates[label.partition(":")[0]] = labels[label]
 

@@ -21,7 +21,6 @@ from .capacity import hardware_facts
 from .offer import Offer
 
 PARTS = ("addresses", "capacity", "ha", "images", "names", "placement", "records", "snapshots", "templates")
-_NEEDS = ("pool", "vcpus", "memory", "cpu", "memory_backing", "numatune", "nics")
 _FILTER_KEYS = ("filter", "security_groups")
 _VM_KEYS = ("name", "state", "uuid", "vcpus", "memory", "template", "fleet", "project", "owner", "tags", "metadata")
 
@@ -63,6 +62,7 @@ def _templates(host: Hypervisor) -> dict[str, Any] | None:
 
     Return None if a pool cannot be read. VMs in other pools can still be managed.
     """
+    from ..._libvirt.needs import template_needs
     from ..._template.library.library import all_templates
 
     try:
@@ -71,8 +71,7 @@ def _templates(host: Hypervisor) -> dict[str, Any] | None:
         return None
     found = {}
     for template in templates:
-        options = {name: template.defaults[name] for name in _NEEDS if name in template.defaults}
-        found[template.name] = found[template.label] = {"pool": template.pool, **options}
+        found[template.name] = found[template.label] = template_needs(template.pool, template.defaults)
     return found
 
 

@@ -92,6 +92,7 @@ IMPORTED = {"name": "t", "version": "10", "pool": "ssd"}
         pytest.param(IMPORTED, {"templates": {"t": OLD, "t:9": OLD}}, "h3", id="newer version"),
         pytest.param(IMPORTED, {"templates": {"t": OLD, "t:11": OLD}}, "h2", id="older version"),
         pytest.param({**IMPORTED, "defaults": OLD}, {}, "h2", id="defaults of the template"),
+        pytest.param({**IMPORTED, "defaults": {"disks": [OLD]}}, {}, "h3", id="defaults that the run does not read"),
         pytest.param(IMPORTED, {"check_mode": False}, "h2", id="nothing is assumed in a real run"),
     ],
 )
