@@ -423,9 +423,17 @@ def test_interrupted_deletion_in_a_journal_of_format_2_is_completed(marked):
     assert (marked.files(), marked.read()) == (["root"], 1)
 
 
-def test_revert_warns_about_a_former_owner(marked):
-    marked.ensure(memory="32MiB", nics=[], pool=marked.pool, disks=[{"size": "1MiB"}], owner="ann")
-    marked.snapshot("s")
-    assert "former owner" not in marked.snapshot("s", "reverted")
-    marked.ensure(owner="bob")
-    assert "back to its former owner 'ann'" in marked.snapshot("s", "reverted")
+@pytest.mark.parametrize("state", ["stopped", "running"])
+@pytest.mark.parametrize("external", [True, False])
+def test_revert_keeps_the_administration(marked, external, state):
+    former = {"owner": "ann", "fleet": "staging", "tags": ["a"], "metadata": {"team": "old"}, "protected": True}
+    marked.ensure(memory="32MiB", nics=[], pool=marked.pool, disks=[{"size": "1MiB"}], state=state, **former)
+    marked.snapshot("s", external=external, memory=state == "running")
+    present = {"owner": "bob", "fleet": "production", "tags": ["b"], "metadata": {"team": "new"}}
+    marked.ensure(memory="64MiB", protected=False, apply="next_boot", **present)
+
+    marked.snapshot("s", "reverted")
+
+    facts = marked.ensure()["vm"]
+    assert ({key: facts[key] for key in present}, facts["memory"]) == (present, "32MiB")
+    assert (bool(facts.get("protected")), marked.live.xpath("string(//*[local-name()='owner'])")) == (False, "bob")

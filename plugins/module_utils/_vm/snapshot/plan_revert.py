@@ -18,7 +18,6 @@ from ..._storage.usage.in_use import image_use
 from ..._storage.usage.state import chain
 from ..._storage.usage.trash import why_no_trash
 from ..._xml.domain.devices.disk import source_of, target_of, written_disks
-from ..._xml.domain.metadata import read_metadata
 from ..lifecycle import journal
 from ..lifecycle.disks import volume_of
 from ..lifecycle.missing_files import eject_missing_media, file_exists, missing_files
@@ -46,7 +45,7 @@ def plan_revert(host: Hypervisor, vm: VmWithSnapshots, name: str, plan: Plan) ->
     overlays = tuple(_overlay(host, vm, snapshot, disk, new) for disk in disks)
     stacks.update({vm.image_of(overlay.backing.path): (overlay.path,) for overlay in overlays})
     _check_other_users(host, vm, snapshot)
-    plan.warnings += [*_detached(vm, snapshot, images, stacks), *_former_owner(vm, snapshot)]
+    plan.warnings += _detached(vm, snapshot, images, stacks)
     entries = journal.entries_of(vm.state.record, journal.SNAPSHOT)
     start = vm.state.active or any(entry.get("running") for entry in entries)
     volumes = [vm.volumes[image] for image in vm.images_of(snapshot).values() if image in vm.volumes]
@@ -162,13 +161,6 @@ def _check_other_users(host: Hypervisor, vm: VmWithSnapshots, snapshot: Snapshot
                 f"VM '{name}' cannot be reverted to snapshot '{snapshot.name}': {image} is also used by "
                 f"{', '.join(sorted(others))}; detach it there, or delete the snapshot."
             )
-
-
-def _former_owner(vm: VmWithSnapshots, snapshot: Snapshot) -> Iterator[str]:
-    """Yield a warning if the revert gives the VM, and with it the rights of access control, to somebody else."""
-    former, present = read_metadata(snapshot.domain).get("owner"), vm.state.record.get("owner")
-    if former and former != present:
-        yield f"snapshot '{snapshot.name}' gives the VM back to its former owner '{former}'; set owner again."
 
 
 def _detached(

@@ -27,7 +27,7 @@ from ..._storage.usage.gate import attaching, trash_volumes
 from ..._storage.usage.identity import Identities
 from ..._storage.usage.trash import VOLUME, Deletion
 from ..._xml.domain.devices.disk import target_of, written_disks
-from ..._xml.domain.metadata import edit_metadata, read_metadata
+from ..._xml.domain.metadata import edit_metadata, keep_administration, read_metadata
 from ..._xml.xml import parse_xml, to_xml
 from ..lifecycle.missing_files import eject_missing_media, file_exists
 from ..lifecycle.power import power_off
@@ -113,8 +113,12 @@ class RevertSnapshot(Change):
         if snapshot.is_external:
             self._define(host, domain, snapshot)
             return snapshot
-        trees = snapshot.xml.xpath("domain | inactiveDomain")
-        if [path for tree in trees for path in eject_missing_media(host, tree, partial(file_exists, host))]:
+        # libvirt takes the definition from the snapshot.
+        before = to_xml(snapshot.xml)
+        for tree in snapshot.xml.xpath("domain | inactiveDomain"):
+            eject_missing_media(host, tree, partial(file_exists, host))
+            keep_administration(tree, config_of(domain))
+        if to_xml(snapshot.xml) != before:
             redefine(domain, snapshot.xml, bool(domain.snapshotLookupByName(self.name).isCurrent()))
         return snapshot
 
@@ -156,9 +160,10 @@ class RevertSnapshot(Change):
             domain.create()
 
     def _with_overlays(self, host: Hypervisor, original: Any) -> Any:
-        """Return a domain XML of the snapshot with the new images, and without media that no longer exist."""
+        """Return a domain XML of the snapshot with the new images and the present labels, without missing media."""
         domain, image_of = deepcopy(original), Identities(host).of
         domain.tag = "domain"
+        keep_administration(domain, config_of(require_domain(host, self.vm)))
         remove_top_images(domain, self.abandoned, image_of)
         stacks = {image_of(path): stack for path, stack in self.stacks.items()}
         for disk in written_disks(domain):

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 from copy import deepcopy
+from datetime import datetime, timezone
 from typing import Any
 
 from ..._core.errors import ValidationError
@@ -20,6 +21,7 @@ from ..._core.units import format_size, parse_size
 from ..composite_fields import ElementList, KeyValueMap, ReplacedGroup
 from ..field_types import Boolean, Integer, Presence, Text, TextList
 from ..fields import Element, PropertyChange
+from ..xml import remove_element
 
 NAMESPACE = "urn:kvmops:datacenter:1"
 
@@ -149,6 +151,14 @@ class FixedAddress(Element):
     ip = Text("./@ip")
 
 
+class OriginalImage(Element):
+    """The file name of an image that a restored volume stands for. See _vm/lifecycle/original_images.py."""
+
+    tag = _q("image")
+    volume = Text("./@volume")
+    name = Text("./@name")
+
+
 class Flag(Presence):
     """A flag that is left out of the metadata unless it is set."""
 
@@ -212,6 +222,12 @@ class VmMetadata(Element):
     cloned_from = Text(_q("cloned_from"))
     # The backup ("UUID/ID") that the VM was last restored from.
     restored_from = Text(_q("restored_from"))
+    original_images = ElementList(_q("original_images"), OriginalImage, "", key=("volume", "name"))
+    # What tells this VM from other copies with its UUID: a token for each target of its backups, and the time at which
+    # it was last restored, or was created with a given UUID. See _vm/backup/descent.py.
+    backup_tokens = TextList(_q("backup_tokens"), _q("token"))
+    restored = Text(_q("restored"))
+    created = Text(_q("created"))
     imported_from = ReplacedGroup(_q("imported_from"), ImportSource, "")
     snapshots = ElementList(_q("snapshots"), SnapshotDefinition, "", key=("name",))
     # Only in the definition of a snapshot: an image of it that another tool has overwritten.
@@ -219,6 +235,18 @@ class VmMetadata(Element):
     # Elements that extra_xml added. They are removed when they are no longer listed.
     extra_xml = ElementList(_q("extra_xml"), ExtraXmlEntry, "", key=("xpath", "xml"))
     journal = ElementList(_q("journal"), JournalEntry, "", key=("operation", "volume"))
+
+
+# The fields that say whose VM it is, and how it is managed. Their elements have the same names.
+_ADMINISTRATION = (
+    *("former_names", "fleet", "member", "project", "owner", "tags", "metadata", "protected"),
+    *("backup_tokens", "restored", "created"),
+)
+
+
+def timestamp() -> str:
+    """Return the present time for the metadata. Such texts sort by time."""
+    return datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
 def read_metadata(domain: Any) -> dict[str, Any]:
@@ -245,6 +273,15 @@ def edit_metadata(domain: Any, desired: Mapping[str, Any]) -> list[PropertyChang
         node = etree.SubElement(metadata, VmMetadata.tag, nsmap={"kvmops": NAMESPACE})
     _upgrade_journal(node, domain)
     return VmMetadata.edit(node, desired)
+
+
+def keep_administration(earlier: Any, present: Any) -> None:
+    """Give an earlier domain XML of a VM the labels, the owner, and the protection in its present one."""
+    for name in _ADMINISTRATION:
+        for node in earlier.findall(f"metadata/{VmMetadata.tag}/{_q(name)}"):
+            remove_element(node)
+    record = read_metadata(present)
+    edit_metadata(earlier, {name: record[name] for name in _ADMINISTRATION if name in record})
 
 
 def _node(domain: Any) -> Any | None:
