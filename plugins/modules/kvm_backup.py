@@ -24,7 +24,8 @@ description:
 options:
   names:
     description:
-      - Names of the VMs. Except with O(state=present), a UUID selects one of several VMs that have had a name.
+      - Names of the VMs. Except for a new backup, a UUID selects one of several VMs that have had a name.
+      - A task that overwrites or removes refuses such a name, unless the ID in O(backup) selects one of these VMs.
       - With O(state=verified) and O(state=pruned), the default is all VMs in the target.
     type: list
     elements: str
@@ -38,11 +39,12 @@ options:
   state:
     description:
       - V(present) creates a backup, and then applies O(keep). Without O(if_older_than), each run creates one.
+        It fails for a copy of a VM that does not descend from its backups, see O(take_over).
       - V(verified) compares the checksums of all files, and fails if a backup is damaged. Such a backup is marked, so
         that the next one is not based on it.
       - V(restored) restores a backup. It writes to new volumes, and only if all checksums match.
       - V(pruned) only applies O(keep).
-      - V(absent) removes O(backup), unless a later one needs it.
+      - V(absent) removes O(backup), unless it is protected, or a later one or a VM needs it.
     type: str
     choices: [present, verified, restored, pruned, absent]
     default: present
@@ -72,8 +74,10 @@ options:
     type: path
   keep:
     description:
-      - The backups to keep. Others are removed unless a kept one needs them. Without this option, all are kept.
+      - The backups to keep. Without this option, all are kept.
+      - Others are removed, unless they are protected, or a kept backup or a VM needs them.
       - Each rule keeps the newest good backup of that many periods with a backup. Periods are in UTC.
+      - With a rule other than O(keep.last), all backups of the last 24 hours are kept too.
       - The newest good backup is always kept, and its checksums are compared before another one is removed.
     type: dict
     suboptions:
@@ -89,11 +93,21 @@ options:
     description:
       - ID of a backup, such as V(20260301-021500), or V(latest). With O(state=absent), an ID or V(all).
       - A restore defaults to V(latest), and a verification to all backups.
+      - With O(state=present), this backup gets O(protected), and no new one is created.
     type: str
+  protected:
+    description: Keep the new backup, or the one in O(backup), from being removed. V(false) ends that.
+    type: bool
+  take_over:
+    description:
+      - Back up a VM although its backups are those of another copy with its UUID, which is then refused instead.
+      - The last good backup of that copy becomes protected. Set this only for one run.
+    type: bool
   overwrite:
     description:
       - Restore a VM that exists. It is powered off when the new volumes are complete. Its disks, UEFI variables, and
         TPM state go to the trash, and its saved memory is lost. Disks that the backup does not have stay attached.
+      - The VM keeps its name, fleet, project, owner, tags, custom metadata, autostart, and high availability.
       - If the VM has snapshots, it keeps them and their images.
       - Each run with this option restores the VM again.
     type: bool

@@ -28,6 +28,10 @@ options:
     description: Return RV(vms[].backups).
     type: bool
     default: true
+  compare_vms:
+    description: Compare the backups with the VMs of this host, and return RV(vms[].is_other_copy). This needs libvirt.
+    type: bool
+    default: false
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.info_attributes
@@ -92,8 +96,13 @@ vms:
       description: Its project at that time, or V(null).
       returned: if it has a good backup
       type: str
+    is_other_copy:
+      description: Whether this host has a VM with this UUID that does not descend from these backups.
+      returned: if O(compare_vms=true)
+      type: bool
     backups:
-      description: The backups, the oldest first. One whose manifest is damaged only has C(id) and C(problem).
+      description:
+        - The backups, the oldest first. One whose manifest is damaged only has C(id), C(problem), and C(protected).
       returned: if O(details=true)
       type: list
       elements: dict
@@ -105,6 +114,9 @@ vms:
         problem:
           description: Why it cannot be restored, or V(null).
           type: str
+        protected:
+          description: Whether it is kept from being removed.
+          type: bool
         created:
           description: The moment whose data it has, in UTC.
           type: str
@@ -147,13 +159,20 @@ def main() -> None:
         "target": {"type": "str", "required": True},
         "names": {"type": "list", "elements": "str"},
         "details": {"type": "bool", "default": True},
+        "compare_vms": {"type": "bool", "default": False},
     }
     module = KvmModule(argument_spec={**options, **connection_options(), **query_option()}, supports_check_mode=True)
     params = module.params
     with module_result(module) as report:
-        with nullcontext() if "/" in params["target"] else connect(params["uri"]) as host:
-            target = target_directory(host, params["target"])
-        vms = [history_facts(history, params["details"]) for history in named_histories(target, params["names"])]
+        needs_libvirt = params["compare_vms"] or "/" not in params["target"]
+        with connect(params["uri"]) if needs_libvirt else nullcontext() as host:
+            histories = named_histories(target_directory(host, params["target"]), params["names"])
+            vms = [history_facts(history, params["details"]) for history in histories]
+            if host is not None and params["compare_vms"]:
+                from ..module_utils._vm.backup.descent import is_other_copy
+
+                for history, vm in zip(histories, vms):
+                    vm["is_other_copy"] = is_other_copy(host, history)
         report(apply_query("vms", vms, params["query"]))
 
 

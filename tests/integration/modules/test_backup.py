@@ -283,7 +283,7 @@ def test_each_flipped_byte_is_found(saved):
     for mark in (1, 2):
         saved.write(mark)
         last = saved.back_up()["id"]
-    paths = saved.sh("find", saved.target, "-type", "f", "!", "-name", ".lock").split()
+    paths = saved.sh("find", saved.target, "-type", "f", "-mindepth", "3").split()
     names = {"SHA256SUMS", "manifest.json", "domain.xml", "vda.qcow2", "seed.iso", "uefi-variables", "tpm2-00.permall"}
     assert ({path.rpartition("/")[2] for path in paths}, len(paths)) == (names, 2 * len(names))
     saved.sh("sh", "-ec", f"for backup in {saved.target}/*/*; do cd $backup; sha256sum -c SHA256SUMS; done")
@@ -313,7 +313,7 @@ def test_pruning_keeps_chains_and_the_last_good_backup(saved):
     assert (saved.do(state="pruned", keep={"last": 1})["changed"], saved.history()["last_good"]) == (False, ids[2])
 
     result = saved.do(keep={"last": 1}, mode="full")
-    assert plan(result)[3:] == [f"remove backup {backup}" for backup in reversed(ids)]
+    assert plan(result)[3:] == [f"remove backup {item} of VM {saved.domain.UUIDString()}" for item in reversed(ids)]
     assert saved.ids() == [result["vms"][0]["backup"]["id"]]
 
 

@@ -10,16 +10,12 @@ from dataclasses import replace
 
 import pytest
 
-from tests.integration.support.backups import SavedVm, saved
-from tests.integration.support.cleaning import remove_all
+from tests.integration.support.backups import saved, shared
 from tests.integration.support.fixtures import TEMPLATE, assert_success
 from tests.integration.support.guests import run_in_guest
 from tests.integration.support.marks import marked
-from tests.integration.support.records import cleaned
 
-__all__ = ["marked", "saved"]
-
-NAME = "t-backup-shared"
+__all__ = ["marked", "saved", "shared"]
 
 
 def migrate(vm, destination="h2"):
@@ -133,24 +129,6 @@ def test_operations_after_a_crash(saved):
     assert saved.reasons() == ["its size has changed"] * 2
 
 
-@pytest.fixture
-def shared(lab, run_module, prepared_host):
-    """A VM that does not exist yet, with a pool and a target that two hosts share."""
-    directory, target = f"/srv/shared/{NAME}", f"/srv/shared/{NAME}-target"
-    with cleaned(lab, NAME, directory):
-        lab.exec("h1", "sh", "-c", f"rm -rf {target}; mkdir {target}")
-        for host in ("h1", "h2"):
-            assert_success(run_module(host, "kvm_pool", name="default", target="/var/lib/libvirt/images"))
-            assert_success(
-                run_module(host, "kvm_pool", name=NAME, target=directory, _records={"host": host, "pools": [NAME]})
-            )
-        yield SavedVm(lab, run_module, prepared_host, f"{NAME}-a", NAME, directory, target)
-        for host in ("h1", "h2"):
-            remove_all(lab.libvirt(host), NAME)
-            lab.exec(host, "sh", "-c", f"rm -f /var/lib/kvmops-datacenter/migrated/{NAME}*")
-        lab.exec("h1", "rm", "-r", target)
-
-
 def test_migration_on_shared_storage_keeps_the_chain(shared):
     shared.create()
     shared.write(1)
@@ -209,7 +187,9 @@ def fail_over(vm):
 
 
 def test_guest_that_writes_all_the_time(shared):
-    shared.ensure(template=TEMPLATE, clone="full", pool=NAME, nics=[], state="running", wait_for="agent", timeout=900)
+    shared.ensure(
+        template=TEMPLATE, clone="full", pool=shared.pool, nics=[], state="running", wait_for="agent", timeout=900
+    )
     start_writing(shared)
     steps = [
         (lambda vm: vm, "full"),

@@ -72,7 +72,7 @@ def test_in_place(saved):
     assert result["warnings"] == [
         f"{saved.name}: disk later keeps its present content, because it is not in the backup."
     ]
-    assert (saved.read(), saved.read("vdc"), state_of(saved), saved.ensure()["vm"]["tags"]) == (1, 3, state, ["a"])
+    assert (saved.read(), saved.read("vdc"), state_of(saved), saved.ensure()["vm"]["tags"]) == (1, 3, state, ["b"])
     assert saved.config.find("devices/graphics").get("passwd") == "pass0rd"
     names = ["before-restore.tar", "data.qcow2", "root.qcow2"]
     assert sorted(entry["name"] for entry in saved.trash()) == [f"{saved.name}-{name}" for name in names]

@@ -11,10 +11,13 @@ from dataclasses import dataclass, fields
 
 import pytest
 
+from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.marks import MarkedVm
+from tests.integration.support.records import cleaned
 
 MARKERS = "/var/lib/kvmops-datacenter/backups"
+SHARED = "t-backup-shared"
 SMALL = {"memory": "32MiB", "nics": [], "disks": [{"name": "root", "size": "4MiB"}, {"name": "data", "size": "4MiB"}]}
 
 
@@ -147,3 +150,21 @@ def saved(marked):
     marked.sh("sh", "-c", f"umount -l {target}; mkdir -p {target}; mount -t tmpfs -o size=256M t {target}")
     yield SavedVm(*(getattr(marked, field.name) for field in fields(marked)), target)
     marked.sh("sh", "-c", f"umount -l {target}; rm -r {target}")
+
+
+@pytest.fixture
+def shared(lab, run_module, prepared_host):
+    """A VM that does not exist yet, with a pool and a target that two hosts share."""
+    directory, target = f"/srv/shared/{SHARED}", f"/srv/shared/{SHARED}-target"
+    with cleaned(lab, SHARED, directory):
+        lab.exec("h1", "sh", "-c", f"rm -rf {target}; mkdir {target}")
+        for host in ("h1", "h2"):
+            assert_success(run_module(host, "kvm_pool", name="default", target="/var/lib/libvirt/images"))
+            assert_success(
+                run_module(host, "kvm_pool", name=SHARED, target=directory, _records={"host": host, "pools": [SHARED]})
+            )
+        yield SavedVm(lab, run_module, prepared_host, f"{SHARED}-a", SHARED, directory, target)
+        for host in ("h1", "h2"):
+            remove_all(lab.libvirt(host), SHARED)
+            lab.exec(host, "sh", "-c", f"rm -f /var/lib/kvmops-datacenter/migrated/{SHARED}*")
+        lab.exec("h1", "rm", "-r", target)

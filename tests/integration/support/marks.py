@@ -43,10 +43,10 @@ class MarkedVm(Vm):
         self.sh("virsh", "pool-refresh", self.pool)
         return path
 
-    def define(self, *devices, boot="", start=False):
+    def define(self, *devices, boot="", start=False, more=""):
         """Define the VM as another tool would."""
         machine = f"<memory>32768</memory><os><type machine='pc'>hvm</type>{boot}</os><features><acpi/></features>"
-        content = f"{machine}<devices>{''.join(devices)}</devices>"
+        content = f"{more}{machine}<devices>{''.join(devices)}</devices>"
         domain = self.lab.libvirt(self.host).defineXML(
             f"<domain type='qemu'><name>{self.name}</name>{content}</domain>"
         )

@@ -142,7 +142,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_storage/volume/wiping.py:overwrite open",
         "module_utils/_ha/watchdog/disks.py:plan_disks qemu-img create",
     },
-    "backups, which no VM uses, and the markers, bitmaps, and scratch files for them": {
+    "backups, which only move inside `with unused_backups(...)`, and their markers, bitmaps, and scratch files": {
         "module_utils/_libvirt/backup_runs.py:forget_checkpoints delete",
         "module_utils/_storage/usage/bitmaps.py:_change qemu-img bitmap",
         "module_utils/_vm/backup/disk_image.py:_create qemu-img create",
@@ -152,12 +152,13 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_vm/backup/job.py:remove_job os.truncate",
         "module_utils/_vm/backup/job.py:remove_job unlink",
         "module_utils/_vm/backup/store_changes.py:complete os.rename",
-        "module_utils/_vm/backup/store_changes.py:remove_backup os.rename",
-        "module_utils/_vm/backup/store_changes.py:remove_backup shutil.rmtree",
+        "module_utils/_vm/backup/store_changes.py:discard_backup os.rename",
+        "module_utils/_vm/backup/store_changes.py:replace_file os.replace",
+        "module_utils/_vm/backup/store_changes.py:replace_file os.unlink",
         "module_utils/_vm/backup/store_changes.py:remove_history os.unlink",
         "module_utils/_vm/backup/store_changes.py:remove_partial shutil.rmtree",
         "module_utils/_vm/backup/store_changes.py:set_marks os.unlink",
-        "module_utils/_vm/backup/store_changes.py:writing os.rename",
+        "module_utils/_vm/backup/store_changes.py:rename_history os.rename",
     },
     "a new file in memory": {"module_utils/_vm/importer/firmware.py:_beginning qemu-img dd"},
     "the hidden directory of an export; a former export only gets there inside `with unused(...)`": {

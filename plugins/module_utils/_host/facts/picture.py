@@ -47,6 +47,7 @@ def host_state(
         **names,
         "vms": [_summary(vm) for vm in vms if vm["state"] != "absent"],
         "maintenance": read_maintenance(host),
+        "hostname": host.connection.getHostname(),
     }
     images = {"images_in_use": own_shared_images(host)} if "images" in parts else {}
     return {**state, **offered, **capacity, **templates, **images, **({"ha": ha_facts(host)} if "ha" in parts else {})}

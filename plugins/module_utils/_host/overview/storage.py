@@ -22,6 +22,7 @@ from ..._storage.usage.in_use import ImageUse, read_image_use
 from ..._storage.usage.markers import is_marker
 from ..._storage.usage.pool_files import PoolFiles, read_pools
 from ..._template.library.library import DESCRIPTOR, IMAGE, all_templates
+from ..._vm.backup.descent import is_other_copy
 from ..._vm.backup.store import histories_in
 from ..._vm.backup.target import target_directory
 from ..._vm.guest.parallel import run_parallel
@@ -146,5 +147,6 @@ def read_backups(targets: Sequence[str], host: Hypervisor) -> dict[str, int]:
     """Return the time of the last good backup in any target, by the UUIDs of the VMs of the host that have one."""
     uuids = {domain.UUIDString() for domain in host.connection.listAllDomains()}
     histories = (history for target in targets for history in histories_in(target_directory(host, target)))
-    good = ((history.uuid, history.last_good()) for history in histories if history.uuid in uuids)
+    own = (history for history in histories if history.uuid in uuids and not is_other_copy(host, history))
+    good = ((history.uuid, history.last_good()) for history in own)
     return dict(sorted((uuid, int(manifest.time.timestamp())) for uuid, manifest in good if manifest))

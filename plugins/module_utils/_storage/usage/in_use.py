@@ -149,6 +149,11 @@ class ImageUse:
         """Return the paths of the images that an image refers to, as far as they can be read."""
         return [backing.path for _image, backing in self._chain(self._link(path), []) if backing.path.startswith("/")]
 
+    def images_below(self, directory: str) -> list[str]:
+        """Return the real paths of the images in a directory, at any depth, that this host uses."""
+        below = (image for image in self._users if image.startswith(os.path.join(directory, "")))
+        return [image for image in below if self._users[image].keys() - self._elsewhere]
+
     def shared_images(self) -> list[str] | None:
         """Return the names of all images on shared storage that this host uses. They are the same on all hosts.
 

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Verify and remove backups."""
+"""Verify, protect, and remove backups."""
 
 from __future__ import annotations
 
@@ -20,8 +20,9 @@ from ..._libvirt.record_store import domain_with
 from .create import bitmap_prefix, created_backups, remove_bitmaps
 from .progress import Meter
 from .retention import expired, with_parents
-from .store import History, checksum
-from .store_changes import remove_backup, remove_history, set_marks, writing
+from .store import PROTECTED, History, checksum
+from .store_changes import discard_backup, remove_history, remove_partial, replace_file, set_marks, writing
+from .users import unused_backups
 
 # The problem of each damaged file, by backup and name.
 Findings = dict[str, dict[str, str]]
@@ -97,6 +98,29 @@ class MarkBackup(Change):
 
 
 @dataclass(frozen=True)
+class ProtectBackup(Change):
+    """Keep a backup from being removed, or allow that again."""
+
+    history: History
+    backup: str
+    protected: bool
+
+    @property
+    def summary(self) -> str:
+        return f"{'protect' if self.protected else 'end the protection of'} backup {self.backup}"
+
+    @property
+    def difference(self) -> tuple[str, Any, Any]:
+        return f"backup {self.backup} is protected", not self.protected, self.protected
+
+    def apply(self, _host: Hypervisor) -> None:
+        with writing(self.history.target, self.history.vm, self.history.uuid) as history:
+            if self.backup not in history.ids:
+                raise KvmError(f"backup {self.backup} was removed during this run; choose another one.")
+            replace_file(history, f"{self.backup}/{PROTECTED}", b"" if self.protected else None)
+
+
+@dataclass(frozen=True)
 class RemoveBackups(Change):
     """Remove backups, the newest first, and what interrupted runs have left."""
 
@@ -107,18 +131,24 @@ class RemoveBackups(Change):
 
     def lines(self) -> list[PlanEntry]:
         """Return an entry for each backup."""
-        entries = [PlanEntry(f"remove backup {item}", f"backup {item}", "present", None) for item in self.backups]
+        names = [f"backup {backup} of VM {self.history.uuid}" for backup in self.backups]
+        entries = [PlanEntry(f"remove {name}", name, "present", None) for name in names]
         return entries or [PlanEntry("remove incomplete backups", "incomplete backups", "present", None)]
 
     def apply(self, host: Hypervisor) -> None:
-        with writing(self.history.target, self.history.reread().vm, self.history.uuid) as history:
-            for backup in self.removable(host, history):
-                remove_backup(history, backup)
+        with writing(self.history.target, self.history.vm, self.history.uuid) as history:
+            if backups := self.removable(host, history):
+                with unused_backups(host, history, backups):
+                    for backup in backups:
+                        discard_backup(history, backup)
+                remove_partial(history)
             if not history.reread().ids:
                 self._forget(host, history)
 
     def removable(self, _host: Hypervisor, history: History) -> list[str]:
-        """Return the planned backups that still exist. Raise KvmError if others need one of them."""
+        """Return the planned backups that still exist. Raise KvmError if one is protected, or others need it."""
+        for backup in filter(history.is_protected, self.backups):
+            raise KvmError(f"backup {backup} is protected; keep it, or first set 'protected: false' with its ID.")
         kept = [backup for backup in history.ids if backup not in self.backups and backup in history.manifests]
         for backup in sorted(with_parents(kept, history.ids, history.manifests).intersection(self.backups))[-1:]:
             later = [item for item in kept if backup in with_parents([item], history.ids, history.manifests)]

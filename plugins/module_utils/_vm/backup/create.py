@@ -31,12 +31,14 @@ from ..._core.text import printable
 from ..._libvirt.backup_runs import MARKERS, PREFIX, marker_of
 from ..._libvirt.record_store import domain_with
 from ..._storage.usage.bitmaps import QCOW2_DISKS, bitmaps_of
+from ..._storage.usage.gate import ImageInUse
 from ..._storage.usage.layered_image import image_name, key_arguments
 from ..._xml.xml import parse_xml
 from ..clone.source import frozen_if_possible
 from ..lifecycle.state import require_domain
 from ..snapshot.freeze import FrozenTime, is_frozen
 from .definition import saved_definition, saved_payloads, saved_state
+from .descent_changes import continue_line
 from .disk_image import DiskImage
 from .guard import DONE, FREEZING, WORKING, guarded
 from .job import BackupJob, remove_job, scratch_files
@@ -45,8 +47,9 @@ from .progress import Meter
 from .sources import Choice, VmSources, choose
 from .spec import BackupSpec
 from .store import History
-from .store_changes import NewBackup, locked_file, remove_partial, try_lock, writing
+from .store_changes import NewBackup, locked_file, remove_partial, rename_history, try_lock, writing
 from .transfer import Export, served
+from .users import unused_backups, why_used
 
 _CHANGED = "it was started, moved, or changed during its backup; run the task again"
 
@@ -107,25 +110,33 @@ class CreateBackup(Change):
         """Return an entry for each disk."""
         modes = {item.source.name: "incremental" if item.parent else f"full: {item.reason}" for item in self.choices}
         disks = [PlanEntry(f"back up disk {name} ({mode})", f"disk {name}", None, mode) for name, mode in modes.items()]
-        return [PlanEntry("back up the definition", "backup", None, "present"), *disks]
+        protection = [PlanEntry("protect the new backup", "protected", None, True)] if self.spec.protected else []
+        return [PlanEntry("back up the definition", "backup", None, "present"), *disks, *protection]
 
     def apply(self, host: Hypervisor) -> None:
         uuid = require_domain(host, self.vm).UUIDString()
         try:
             os.makedirs(MARKERS, 0o755, exist_ok=True)
             with locked_file(str(marker_of(uuid))), writing(self.spec.target, self.vm, uuid) as history:
-                _Run(host, self.spec, history, self.report).execute()
+                _Run(host, self.spec, self.vm, self._renamed(host, history), self.report).execute()
         except OSError as error:
             raise KvmError(f"{MARKERS} cannot be written ({error.strerror}); run the task as root.") from error
         except KvmError as error:
             raise type(error)(f"VM '{self.vm}' was not backed up: {str(error).rstrip('.')}.") from error
 
+    def _renamed(self, host: Hypervisor, history: History) -> History:
+        """Return a history under the present name of its VM, unless an overlay has the path of one of its images."""
+        if history.vm != self.vm and not any(why_used(host, history, backup) for backup in history.ids):
+            with suppress(ImageInUse), unused_backups(host, history, history.ids):
+                return rename_history(history, self.vm)
+        return history
+
 
 class _Run:
     """One backup, while its history is locked."""
 
-    def __init__(self, host: Hypervisor, spec: BackupSpec, history: History, report: Report) -> None:
-        self._host, self._spec, self._history, self._report = host, spec, history, report
+    def __init__(self, host: Hypervisor, spec: BackupSpec, vm: str, history: History, report: Report) -> None:
+        self._host, self._spec, self._vm, self._history, self._report = host, spec, vm, history, report
         self._id = next_id(history, datetime.now(timezone.utc))
         self._bitmaps = f"{bitmap_prefix(spec.target)}{self._id}-{os.urandom(6).hex()}-"
         self._choices: list[Choice] = []
@@ -143,12 +154,12 @@ class _Run:
                         self._clean_up(self._host)
                     tell(DONE)
                 except KvmError as error:
-                    self._host.warnings.append(f"{self._history.vm}: its backup cleans up in the background: {error}")
+                    self._host.warnings.append(f"{self._vm}: its backup cleans up in the background: {error}")
 
     def _clean_up(self, host: Hypervisor) -> None:
         """Remove the job first, because the target may hang."""
         history, parents = self._history, {choice.bitmap for choice in self._choices}
-        with lock_vms(host, [history.vm], False):
+        with lock_vms(host, [self._vm], False):
             remove_job(host, history.uuid, domain_with(host, history.uuid))
         is_complete = os.path.isdir(os.path.join(history.directory, self._id))
         with suppress(OSError):
@@ -159,21 +170,20 @@ class _Run:
                 return not is_complete
             return not is_valid or (is_complete and (name in parents or name.startswith(bitmap_prefix(history.target))))
 
-        with lock_vms(host, [history.vm], False):
+        with lock_vms(host, [self._vm], False):
             if domain := domain_with(host, history.uuid):
                 try:
                     remove_bitmaps(host, domain, is_obsolete)
                 except KvmError as error:
-                    host.warnings.append(f"{history.vm}: an old bitmap stays until its next backup: {error}")
+                    host.warnings.append(f"{self._vm}: an old bitmap stays until its next backup: {error}")
 
     def _back_up(self, tell: Callable[[bytes], None]) -> None:
         host, history = self._host, self._history
         new = NewBackup(history, self._id)
-        with lock_vms(host, [history.vm], False):
+        with lock_vms(host, [self._vm], False):
             remove_job(host, history.uuid, domain_with(host, history.uuid))
-            vm = VmSources(host, self._spec, history.vm)
-            if vm.domain.UUIDString() != history.uuid:
-                raise KvmError("another process has replaced it during this run; run the task again")
+            continue_line(host, history, self._vm)
+            vm = VmSources(host, self._spec, self._vm)
             self._choices = [choose(host, self._spec, history, disk) for disk in vm.disks]
             small = {**saved_definition(vm.config), **saved_payloads(host, vm.config)}
             self._add_bitmaps()
@@ -191,10 +201,12 @@ class _Run:
             if self._job:
                 self._job.check_running()
             for disk, image in zip(disks, images):
-                new.files[disk.file] = image.finish(self._report, history.vm)
-        origin = (history.vm, history.uuid, host.connection.getHostname(), vm.state.autostart, consistency)
+                new.files[disk.file] = image.finish(self._report, self._vm)
+        origin = (self._vm, history.uuid, host.connection.getHostname(), vm.state.autostart, consistency)
         tags = [printable(tag) for tag in vm.state.record.get("tags", ()) if tag]
         labels = (tags, printable(vm.state.fleet or ""), printable(vm.state.record.get("project") or ""))
+        if self._spec.protected:
+            new.protect()
         new.complete(Manifest(self._id, created, *origin, disks, vm.excluded, new.files, *labels))
         created_backups(host)[history.uuid] = self._id, self._frozen.seconds
 
@@ -207,7 +219,7 @@ class _Run:
                     self._tracking[source.target] = tracking
             except KvmError as error:
                 problem = f"the changes of disk {source.name} are not recorded, so its next backup is a full one"
-                self._host.warnings.append(f"{self._history.vm}: {problem}: {error}")
+                self._host.warnings.append(f"{self._vm}: {problem}: {error}")
 
     def _begin(self, vm: VmSources, tell: Callable[[bytes], None]) -> tuple[str, Mapping[str, bytes]]:
         """Fix the moment of the backup. Return how consistent it is, and the firmware variables and the TPM state."""
@@ -242,7 +254,7 @@ class _Run:
         with self._export(choice) as source:
             if choice.parent and source.size != disk.capacity:
                 raise KvmError(f"disk {disk.name} was resized during this run; run the task again")
-            meter = Meter(self._report, f"{self._history.vm}: disk {disk.name}", source.size, self._spec.bandwidth)
+            meter = Meter(self._report, f"{self._vm}: disk {disk.name}", source.size, self._spec.bandwidth)
 
             def progress(position: int, transferred: int) -> None:
                 meter.advance(position, transferred)

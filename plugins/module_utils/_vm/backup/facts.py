@@ -23,7 +23,8 @@ def named_histories(target: str, names: Sequence[str] | None, uuids: Sequence[st
 def backup_facts(history: History, backup: str) -> dict[str, Any]:
     """Return one backup. If its manifest cannot be read, only the problem is known."""
     manifest = history.manifests.get(backup)
-    return {"id": backup, "problem": history.problem(backup) or None, **(_details(manifest) if manifest else {})}
+    known = {"id": backup, "problem": history.problem(backup) or None, "protected": history.is_protected(backup)}
+    return {**known, **(_details(manifest) if manifest else {})}
 
 
 def _details(manifest: Manifest) -> dict[str, Any]:

@@ -13,8 +13,9 @@ import json
 import re
 import sys
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
 
@@ -28,10 +29,12 @@ from .policy import Policy, policies_of, task_options
 from .resource import converge_backups
 from .spec import spec_on
 from .store import history_of
+from .users import list_used_backups
 
 SETTINGS, FORMAT = "/etc/kvmops-backup.json", 1
 # Priorities for the journal, see sd-daemon(3).
 _ERROR, _WARNING, _INFO = 3, 4, 6
+_ANY_AGE = timedelta(days=100 * 365)
 
 
 def next_elapse(host: Hypervisor, schedule: str, after: datetime) -> datetime | None:
@@ -66,14 +69,21 @@ def main(arguments: Sequence[str], run: Run) -> int:
 def _apply(host: Hypervisor, settings: Any, policy: Policy) -> int:
     vms = [vm for vm in _vms(host) if policy in policies_of(settings["policies"], settings["host"], vm)]
     if not vms:
+        # This host may not even have the target.
+        with suppress(ValidationError):
+            list_used_backups(host, spec_on(host, policy["target"], {}).target)
         return 0
     spec, failures = spec_on(host, policy["target"], task_options(policy)), 0
     for vm in vms:
         # The backups before it may have taken hours.
-        if host.domain(vm["name"]) is None or not _is_due(host, policy["schedule"], spec.target, vm):
+        if host.domain(vm["name"]) is None:
             continue
+        own = replace(spec, names=[vm["name"]])
+        if not _is_due(host, policy["schedule"], spec.target, vm):
+            # The last backup can still be that of another copy of the VM.
+            own = replace(own, older_than=_ANY_AGE, keep={})
         host.warnings.clear()
-        (outcome,) = converge_backups(host, replace(spec, names=[vm["name"]]), False, lambda text: _log(_INFO, text))
+        (outcome,) = converge_backups(host, own, False, lambda text: _log(_INFO, text))
         for line in () if outcome.error else outcome.plan.lines():
             _log(_INFO, f"{outcome.name}: {line['summary']}")
         for warning in (*(f"{outcome.name}: {text}" for text in outcome.plan.warnings), *host.warnings):

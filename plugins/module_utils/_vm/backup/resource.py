@@ -9,7 +9,8 @@ has its own error. That also applies to verifications, and to the restore of man
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from datetime import datetime, timezone
 from typing import Any, TypeVar
@@ -17,21 +18,24 @@ from typing import Any, TypeVar
 from ..._core.errors import KvmError, NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
-from ..._core.names import check_unique
-from ..._core.plan import Outcome, Plan, Resource, converge
+from ..._core.plan import Change, Outcome, Plan, Resource, converge
 from ..._core.progress import Report
 from ..._ha.vms.operation import with_cluster
-from ..._libvirt.record_store import domain_with
-from .changes import PruneBackups, RemoveBackups, verify_backups
+from ..lifecycle import journal
+from ..lifecycle.state import VmState
+from .changes import ProtectBackup, verify_backups
 from .create import CreateBackup, created_backups, next_id, remove_abandoned
+from .descent import Line, OtherCopyError, continued, local_line, read_line
+from .descent_changes import ContinueLine
 from .facts import backup_facts, history_facts, named_histories
 from .manifest import CRASH, TIME, Manifest
-from .retention import expired
-from .sources import VmSources, choose
-from .spec import ABSENT, ALL, LATEST, PRESENT, PRUNED, RESTORED, VERIFIED, BackupSpec
+from .names import histories_named, one_history, present_name
+from .pruning import plan_pruning, plan_removal
+from .sources import VmSources, choose, require_vm
+from .spec import ABSENT, LATEST, PRESENT, PRUNED, RESTORED, VERIFIED, BackupSpec
 from .store import History, history_of, target_errors
-from .store_changes import partial_backups
 from .transfer import require_libnbd
+from .users import list_used_backups
 
 Found = TypeVar("Found")
 
@@ -39,13 +43,14 @@ Found = TypeVar("Found")
 def converge_backups(host: Hypervisor, spec: BackupSpec, dry_run: bool, report: Report) -> list[Outcome]:
     """Return an outcome for each VM."""
     task = _Task(host, spec, dry_run, report)
-    if spec.state == PRESENT:
+    if spec.state == PRESENT and not spec.backup:
         if not dry_run:
             remove_abandoned(host)
+            list_used_backups(host, spec.target)
         return [task.back_up(name) for name in spec.names or ()]
     if spec.state == RESTORED:
         return task.restore_all()
-    run = {VERIFIED: task.verify, PRUNED: task.prune, ABSENT: task.remove}[spec.state]
+    run = {PRESENT: task.protect, VERIFIED: task.verify, PRUNED: task.prune, ABSENT: task.remove}[spec.state]
     histories = task.histories()
     return [*task.refused, *map(run, histories)]
 
@@ -53,7 +58,7 @@ def converge_backups(host: Hypervisor, spec: BackupSpec, dry_run: bool, report: 
 class _Task:
     def __init__(self, host: Hypervisor, spec: BackupSpec, dry_run: bool, report: Report) -> None:
         self._host, self._spec, self._dry_run, self._report = host, spec, dry_run, report
-        # The names for which no backup was found.
+        # The names that select no backups, or those of several VMs.
         self.refused: list[Outcome] = []
 
     def _for_each_name(self, find: Callable[[str], Found]) -> Iterator[Found]:
@@ -75,14 +80,9 @@ class _Task:
             return Outcome(name, Plan(name), error=error)
 
     def _named(self, name: str) -> list[History]:
-        domain = self._host.domain(name)
-        found = named_histories(self._spec.target, [name], [domain.UUIDString()] if domain else [])
-        if not found and self._spec.state in (VERIFIED, RESTORED):
-            raise NotFoundError(
-                f"VM '{name}' has no backup in {self._spec.target}; check that the target is mounted, and list it "
-                "with kvm_backup_info."
-            )
-        return found
+        if self._spec.state == VERIFIED:
+            return histories_named(self._host, self._spec, name)
+        return one_history(self._host, self._spec, name, True)
 
     def histories(self) -> list[History]:
         if self._spec.names is None:
@@ -106,43 +106,62 @@ class _Task:
             require_libnbd()
             # Another task may be in the middle of an operation.
             with lock_vms(host, [name], self._dry_run):
-                vm = VmSources(host, spec, name)
-                uuids.append(vm.domain.UUIDString())
+                found = require_vm(host, name)
+                uuids.append(found.domain.UUIDString())
                 history = history_of(spec.target, name, uuids[0])
-                last = history.last_good() if spec.older_than is not None else None
+                line, changes = self._descent(history, found.state)
+                last = line.last_backup(history)
                 if last and spec.older_than is not None and now - spec.older_than < last.time <= now:
-                    return self._pruning(history, None)
+                    plan = plan_pruning(host, spec, history, line, None, self._report)
+                    is_busy = changes and (found.has_job or journal.interrupted_operations(found.state))
+                    return Plan(name, [] if is_busy else [*changes, *plan.changes], warnings=plan.warnings)
+                vm = VmSources(host, spec, name)
                 choices = [choose(host, spec, history, disk) for disk in vm.disks]
         except (KvmError, OSError) as error:
             raise KvmError(str(error) if f"'{name}'" in str(error) else f"VM '{name}': {error}") from error
         disks = [choice.saved(0, 0, None) for choice in choices]
         expected = Manifest(next_id(history, now), now.strftime(TIME), name, "", "", False, CRASH, disks, (), {})
-        plan = self._pruning(history, expected)
-        changes = [CreateBackup(name, spec, choices, self._report), *plan.changes]
+        is_protecting = any(isinstance(change, ProtectBackup) for change in changes)
+        plan = Plan(name) if is_protecting else plan_pruning(host, spec, history, line, expected, self._report)
+        changes += [CreateBackup(name, spec, choices, self._report), *plan.changes]
         return Plan(name, changes, warnings=[*vm.warnings, *plan.warnings])
 
-    def _pruning(self, history: History, new: Manifest | None) -> Plan:
-        keep = self._spec.keep
-        backups = expired(history, keep, new) if keep else []
-        has_leftovers = self._spec.state == PRUNED and partial_backups(history)
-        unread = (backup for backup in history.ids if keep and backup not in history.manifests)
-        warnings = [f"backup {backup} is kept until you remove it: {history.problem(backup)}." for backup in unread]
-        changes = [PruneBackups(history, backups, keep, self._report)] if backups or has_leftovers else []
-        return Plan(history.vm, [*changes], warnings=warnings)
+    def _descent(self, history: History, state: VmState) -> tuple[Line, list[Change]]:
+        """Return the line of a VM, and the changes if another copy has had it. Raise OtherCopyError."""
+        before = read_line(history)
+        changes: list[Change] = []
+        try:
+            line = continued(self._host, history, state)
+        except OtherCopyError:
+            if not self._spec.take_over:
+                raise
+            line, last = continued(self._host, history, state, True), history.last_good()
+            # If this is a mistake, the data of the other copy must not expire.
+            changes += [ProtectBackup(history, last.id, True)] if last and not history.is_protected(last.id) else []
+        if before and (before.token, before.former) != (line.token, line.former):
+            changes.append(ContinueLine(state.name, history, before.host, self._spec.take_over))
+        return line, changes
 
     def _facts(self, history: History) -> dict[str, Any]:
         return history_facts(history.reread(), with_backups=False)
 
     def prune(self, history: History) -> Outcome:
-        return self._converge(history.vm, lambda: self._pruning(history, None), lambda: self._facts(history))
+        def plan() -> Plan:
+            line = local_line(self._host, history) or read_line(history)
+            return plan_pruning(self._host, self._spec, history, line, None, self._report)
+
+        return self._converge(history.vm, plan, lambda: self._facts(history))
 
     def remove(self, history: History) -> Outcome:
+        return self._converge(
+            history.vm, lambda: plan_removal(self._host, self._spec, history), lambda: self._facts(history)
+        )
+
+    def protect(self, history: History) -> Outcome:
         def plan() -> Plan:
-            change = RemoveBackups(history, [item for item in history.ids[::-1] if self._spec.backup in (ALL, item)])
-            try:
-                return Plan(history.vm, [change] if change.removable(self._host, history) else [])
-            except KvmError as error:
-                raise KvmError(f"VM '{history.vm}': {error}") from error
+            backup, protected = _chosen_backup(history, self._spec.backup), bool(self._spec.protected)
+            changes = [ProtectBackup(history, backup, protected)] if history.is_protected(backup) != protected else []
+            return Plan(history.vm, [*changes])
 
         return self._converge(history.vm, plan, lambda: self._facts(history))
 
@@ -186,9 +205,15 @@ class _Task:
         return replace(verified, facts={**verified.facts, "booted": backup}, error=error)
 
     def restore_all(self) -> list[Outcome]:
-        chosen = list(self._for_each_name(self._to_restore))
-        check_unique("Name", [name for name, _history, _backup in chosen])
-        return [*self.refused, *(self._restore(*item) for item in chosen)]
+        chosen = {found[1].directory: found for found in self._for_each_name(self._to_restore)}.values()
+        counts, outcomes = Counter(name for name, _history, _backup in chosen), self.refused
+        for name, history, backup in chosen:
+            if counts[name] == 1:
+                outcomes.append(self._restore(name, history, backup))
+                continue
+            error = ValidationError(f"Several of the selected VMs are named '{name}'; restore only one of them.")
+            outcomes.append(Outcome(history.uuid, Plan(name), error=error))
+        return outcomes
 
     def _restore(self, name: str, history: History, backup: str) -> Outcome:
         from .restore import RestorePlanner
@@ -206,23 +231,17 @@ class _Task:
 
     def _to_restore(self, name: str) -> tuple[str, History, str]:
         """Return the name of the restored VM, and its backup."""
-        spec, found = self._spec, self._named(name)
-        history = self._one_of(name, [item for item in found if spec.backup in ("", LATEST, *item.ids)] or found)
-        backup = history.ids[-1] if spec.backup in ("", LATEST) else spec.backup
-        if backup not in history.ids:
-            raise _no_such_backup(history, backup)
-        domain = domain_with(self._host, history.uuid)
-        own = name if name != history.uuid else history.vm if domain is None else domain.name()
-        return spec.new_name or own, history, backup
+        (history,) = one_history(self._host, self._spec, name, self._spec.overwrite)
+        backup = _chosen_backup(history, self._spec.backup)
+        return self._spec.new_name or present_name(self._host, history), history, backup
 
-    def _one_of(self, name: str, found: Sequence[History]) -> History:
-        """Return the only VM with a name. One that was created again has another UUID, and may be empty."""
-        if len(found) > 1:
-            listed = ", ".join(f"{history.uuid} (until {history.ids[-1]})" for history in found)
-            raise ValidationError(
-                f"The target has backups of several VMs '{name}': {listed}; set backup to an ID, or names to a UUID."
-            )
-        return found[0]
+
+def _chosen_backup(history: History, backup: str) -> str:
+    if backup in ("", LATEST):
+        return history.ids[-1]
+    if backup not in history.ids:
+        raise _no_such_backup(history, backup)
+    return backup
 
 
 def _good_manifest(history: History, backup: str) -> Manifest:

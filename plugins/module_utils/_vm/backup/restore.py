@@ -21,9 +21,9 @@ from ..._libvirt.domain_status import status_of
 from ..._libvirt.record_store import domain_with
 from ..._storage.usage.changes import AT_ONCE, DeleteVolume
 from ..._template.library.library import IMAGE
-from ..._xml.domain.devices.disk import Disk, seed_disk, source_of, target_of
+from ..._xml.domain.devices.disk import seed_disk, source_of
 from ..._xml.domain.devices.interface import mac_for, mac_of
-from ..._xml.domain.metadata import edit_metadata, read_metadata
+from ..._xml.domain.metadata import edit_metadata, keep_administration, timestamp
 from ..._xml.xml import remove_all, remove_element, to_xml
 from ..clone.definition import clone_definition, set_macs
 from ..lifecycle import journal
@@ -35,6 +35,7 @@ from ..lifecycle.image_conflicts import check_image_conflicts
 from ..lifecycle.macs import free_mac
 from ..lifecycle.migrated import migrated_to
 from ..lifecycle.nic_traffic import plan_traffic
+from ..lifecycle.original_images import read_originals, write_originals
 from ..lifecycle.plan_context import PlanContext
 from ..lifecycle.power import PowerOff, Start, plan_power
 from ..lifecycle.recovery import plan_recovery
@@ -45,14 +46,15 @@ from ..lifecycle.volume_names import generated_for
 from .definition import (
     adopt_from_present,
     eject_media,
-    read_definition,
     remove_host_devices,
     set_variables,
     state_paths,
 )
-from .manifest import DOMAIN, TPM_FILES, VARIABLES, Manifest, SavedDisk
+from .descent_changes import ContinueAfterRestore
+from .manifest import TPM_FILES, VARIABLES, Manifest
 from .restore_changes import REPLACED, BootCopy, DefineRestored
-from .restore_disks import NewVolumes, attach
+from .restore_disks import NewVolumes
+from .restore_layout import DiskLayout
 from .sources import data_disks
 from .spec import BackupSpec
 from .store import History
@@ -70,6 +72,7 @@ class RestorePlanner:
         self._report, self._context, self._plan = report, PlanContext(host), Plan(name)
         self._new = NewVolumes(host, spec, name, history, self._context, report)
         self._origin = f"{manifest.uuid}/{manifest.id}"
+        self._layout = DiskLayout(spec, history, manifest, self._new, self._plan.warnings)
         self.operation = Operation()
 
     def plan(self) -> Plan:
@@ -102,24 +105,9 @@ class RestorePlanner:
             )
         self._plan.warnings.append(f"it was not changed, because it was already restored from {self._manifest.id}.")
 
-    def _selected(self) -> list[SavedDisk]:
-        disks, names = self._manifest.disks, self._spec.disks
-        for name in set(names or ()).difference(*((disk.name, disk.target) for disk in disks)):
-            raise ValidationError(
-                f"VM '{self._history.vm}': backup {self._manifest.id} has no disk '{name}'; choose from: "
-                f"{', '.join(disk.name for disk in disks)}."
-            )
-        return [disk for disk in disks if names is None or disk.name in names or disk.target in names]
-
-    def _saved_disks(self, saved: Any) -> list[tuple[SavedDisk, Any]]:
-        nodes = {target_of(node): node for node in data_disks(saved) if node.get("device", "disk") == "disk"}
-        if not nodes.keys() >= {disk.target for disk in self._manifest.disks}:
-            raise DamagedError(f"{DOMAIN} lacks a disk")
-        return [(disk, nodes[disk.target]) for disk in self._selected()]
-
     def _definition(self, present: Any | None) -> Any:
         """Return the definition in the backup with its new identity and its new volumes."""
-        domain, warnings = read_definition(self._history.content(self._manifest.id, DOMAIN)), self._plan.warnings
+        domain, warnings = deepcopy(self._layout.saved), self._plan.warnings
         seeds = [node for node in [seed_disk(domain)] if node is not None]
         while (seed := seed_disk(domain)) is not None:
             remove_element(seed)
@@ -133,7 +121,7 @@ class RestorePlanner:
                 )
         warnings += adopt_from_present(domain, present)
         set_variables(domain, present, self._spec.host_devices)
-        self._restore_disks(domain, present)
+        self._layout.restore_disks(domain, present)
         self._new.restore_payloads(self._manifest, domain, seeds)
         return domain
 
@@ -141,9 +129,8 @@ class RestorePlanner:
         if not self._spec.new_name:
             identity = self._manifest.uuid if present is None else present.findtext("uuid")
             domain.find("name").text, domain.find("uuid").text = self._name, identity
-            edit_metadata(
-                domain, {"member": identity} if read_metadata(domain).get("member") == self._manifest.uuid else {}
-            )
+            if present is not None:
+                keep_administration(domain, present)
             return domain
         identity, options = str(uuid.uuid4()), VmSpec.from_params({"name": self._name})
         copy, dropped = clone_definition(domain, self._name, identity)
@@ -154,20 +141,18 @@ class RestorePlanner:
         )
         return copy
 
-    def _restore_disks(self, domain: Any, present: Any | None) -> None:
-        """Give a definition the restored disks, and those of the present VM that they do not replace."""
-        restored, existing = self._saved_disks(domain), _by_name(present)
-        others = [node for node in data_disks(domain) if node not in [node for _disk, node in restored]]
-        keeps_others = self._spec.host_devices and present is None and not (self._spec.new_name or self._spec.disks)
-        for node in () if keeps_others else others:
-            remove_element(node)
-            if Disk.name_at(node) not in existing:
-                self._plan.warnings.append(f"it does not get disk {Disk.name_at(node)}, which is not restored.")
-        for disk, node in restored:
-            self._new.restore_disk(self._manifest, disk, node, existing.pop(disk.name, None))
-        for name, node in existing.items():
-            attach(domain, node)
-            self._plan.warnings.append(f"disk {name} keeps its present content, because it is not in the backup.")
+    def _record(self, domain: Any, present: Any | None, is_whole: bool) -> None:
+        """Write to the metadata of a definition where its data comes from."""
+        write_originals(domain, {**({} if present is None else read_originals(present)), **self._new.originals})
+        edit_metadata(domain, {"restored_from": self._origin} if is_whole else {})
+        edit_metadata(domain, {} if self._spec.new_name else {"restored": timestamp()})
+
+    def _defined(self, domain: Any, *more: Any) -> list[Change]:
+        """Return the changes that give the VM its definition, and make it the copy that continues its backups."""
+        uuid = "" if self._spec.new_name else domain.findtext("uuid")
+        owners = self._history.uuid, uuid if uuid != self._history.uuid else ""
+        define = DefineRestored(self._name, self._manifest.id, owners, to_xml(domain), *more)
+        return [define, *([ContinueAfterRestore(self._name, self._history)] if uuid == self._history.uuid else [])]
 
     def _state_files(self, domain: Any) -> dict[str, bytes]:
         names = [name for name in (VARIABLES, *TPM_FILES) if name in self._manifest.files]
@@ -198,8 +183,9 @@ class RestorePlanner:
             raise ValidationError(f"VM '{name}' is now named '{owner.name()}'; restore that VM, or set new_name.")
         if other := migrated_to(self._host, name):
             self._plan.warnings.append(f"it was migrated to {other}; make sure that it does not also run there.")
+        self._new.reuses_names = not spec.new_name
         domain = self._definition(None)
-        edit_metadata(domain, {"restored_from": self._origin})
+        self._record(domain, None, True)
         if spec.boot and not self._manifest.disks:
             raise ValidationError(f"VM '{self._history.vm}': backup {backup} has no disks; remove boot.")
         if spec.boot:
@@ -208,11 +194,11 @@ class RestorePlanner:
         self._check(domain, None)
         incomplete = DefineVm(name, to_xml(without_disks(domain, self._new.volumes)), "define VM", f"backup {backup}")
         self._plan.changes += [incomplete, *self._volume_changes()]
-        content = (name, backup, to_xml(domain), self._state_files(domain))
+        files = self._state_files(domain)
         if spec.boot:
-            self._plan.changes.append(BootCopy(*content, spec.timeout, self._report))
+            self._plan.changes.append(BootCopy(name, backup, to_xml(domain), files, spec.timeout, self._report))
             return
-        self._plan.changes.append(DefineRestored(*content))
+        self._plan.changes += self._defined(domain, files)
         self._plan.changes += [SetAutostart(name, True)] if self._manifest.autostart and not spec.new_name else []
         self._plan.changes += self._start(bool(spec.start))
 
@@ -228,7 +214,7 @@ class RestorePlanner:
         if not state.persistent:
             raise ValidationError(f"VM '{name}' is transient; stop it, and restore it then.")
         self._new.attached.update(source_of(node).rpartition("/")[2] for node in present.iterfind("devices/disk"))
-        domain = self._definition(present) if is_whole else self._with_disks(present)
+        domain = self._definition(present) if is_whole else self._layout.with_disks(present)
         self._check(domain, present)
         old = list(self._replaced(state, domain))
         if checkpoints := [item.getName() for item in foreign_checkpoints(require_domain(self._host, name))]:
@@ -243,15 +229,15 @@ class RestorePlanner:
         def listing(volumes: Sequence[str]) -> Any:
             return journal.with_volumes(state.record, journal.UPDATE, filter(None, volumes), running=starts)
 
-        kept = {"restored_from": self._origin} if is_whole else {}
-        edit_metadata(domain, {**kept, "previous": state.record.get("previous"), "journal": listing(old)})
+        self._record(domain, present, is_whole)
+        edit_metadata(domain, {"previous": state.record.get("previous"), "journal": listing(old)})
         new = [volume.volume_ref for volume in self._new.volumes]
         files, what = (self._state_files(domain), "definition") if is_whole else ({}, "disks")
         self._plan.changes += [
             SetMetadata(name, "journal", None, listing([*new, old_state]), _NOTE),
             *self._volume_changes(),
             *self._stop(state, domain),
-            DefineRestored(name, self._manifest.id, to_xml(domain), files, what, old_state),
+            *self._defined(domain, files, what, old_state),
             *(
                 DeleteVolume.at(ref, name, bool(generated_for(ref)), AT_ONCE if generated_for(ref) else REPLACED)
                 for ref in old
@@ -261,15 +247,6 @@ class RestorePlanner:
         ]
         pools = {volume_ref.partition("/")[0] for volume_ref in new}
         self.operation = Operation(state="running" if starts else "stopped", may_stop=True, xml=domain, pools=pools)
-
-    def _with_disks(self, present: Any) -> Any:
-        """Return the present definition with some disks of the backup."""
-        domain, saved = deepcopy(present), read_definition(self._history.content(self._manifest.id, DOMAIN))
-        nodes, before = _by_name(domain), _by_name(present)
-        for disk, original in self._saved_disks(saved):
-            node = nodes[disk.name] if disk.name in nodes else attach(domain, original)
-            self._new.restore_disk(self._manifest, disk, node, before.get(disk.name))
-        return domain
 
     def _stop(self, state: VmState, domain: Any) -> list[Change]:
         """Power off a VM, after a shutdown if it keeps one of its disks."""
@@ -285,7 +262,9 @@ class RestorePlanner:
         has_snapshots = bool(context.snapshots(name))
         for node in (node for node in data_disks(state.config) if source_of(node) not in remaining):
             volume = None if node.get("type") == "network" else volume_of(node, context)
-            if volume is None or volume.name.endswith(IMAGE) or node.xpath("readonly | shareable"):
+            if source_of(node) in self._layout.detached:
+                warnings.append(f"kept {source_of(node)}, which is detached: the backup has another boot disk.")
+            elif volume is None or volume.name.endswith(IMAGE) or node.xpath("readonly | shareable"):
                 warnings.append(f"kept {source_of(node)}: it is read-only, shared, or not a volume of a pool.")
             elif (
                 reason := "the VM has snapshots" if has_snapshots else context.use_of(volume.path, name, [name]).reason
@@ -297,10 +276,6 @@ class RestorePlanner:
         for volume in () if has_snapshots else filter(None, payloads):
             if generated_for(volume.name) and not context.use_of(volume.path, name, [name]).users:
                 yield f"{volume.pool}/{volume.name}"
-
-
-def _by_name(domain: Any | None) -> dict[str, Any]:
-    return {} if domain is None else {Disk.name_at(node): node for node in data_disks(domain)}
 
 
 def _runs(state: VmState) -> bool:

@@ -136,11 +136,13 @@ class RestoreDisk(Change):
 class DefineRestored(Change):
     """Give a stopped VM its restored definition and its state `files`.
 
-    The present firmware variables and TPM state go to the trash in the volume `old_state`, unless that is "".
+    `uuids` are those of the VM in the backup, and of the VM that is overwritten if that is another one. The present
+    firmware variables and TPM state go to the trash in the volume `old_state`, unless that is "".
     """
 
     vm: str
     backup: str
+    uuids: tuple[str, str]
     xml: str = field(repr=False)
     files: Mapping[str, bytes] = field(repr=False)
     what: str = "definition"
@@ -148,7 +150,8 @@ class DefineRestored(Change):
 
     @property
     def summary(self) -> str:
-        return f"use the {self.what} of backup {self.backup}"
+        source, other = self.uuids
+        return f"use the {self.what} of backup {self.backup} of VM {source}{f' for VM {other}' if other else ''}"
 
     @property
     def difference(self) -> tuple[str, Any, Any]:

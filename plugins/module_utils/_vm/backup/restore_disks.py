@@ -22,17 +22,21 @@ from ..._core.progress import Report
 from ..._libvirt.secret_reference import secret_key
 from ..._storage.usage.changes import WriteVolume
 from ..._storage.usage.layered_image import Layer, image_name, key_arguments, passphrase_of, path_to
+from ..._storage.usage.markers import is_marker
+from ..._template.library.library import DESCRIPTOR, IMAGE
 from ..._xml.domain.devices.device import DeviceSpec
-from ..._xml.domain.devices.disk import Disk, free_target, new_seed, provide_controller, source_at, target_of
+from ..._xml.domain.devices.disk import Disk, free_target, new_seed, provide_controller, source_at, source_of, target_of
 from ..._xml.domain.ignition import edit_ignition
 from ..._xml.xml import Path, insert_after_siblings, remove_all
 from ..lifecycle.disk_backends import MIN_FREE_BYTES, ProvisionedDisk, new_volume_directory
 from ..lifecycle.disks import DEFAULT_POOL, check_space, volume_of
+from ..lifecycle.original_images import stem_of
 from ..lifecycle.plan_context import PlanContext
 from ..lifecycle.recommended import disk_settings
-from ..lifecycle.volume_names import is_taken
+from ..lifecycle.volume_names import generated_for, is_taken
 from .manifest import IGNITION, SEED, Manifest, SavedDisk
 from .restore_changes import RestoreDisk
+from .same_disks import image_names, own_layers
 from .spec import BackupSpec
 from .store import History
 
@@ -48,6 +52,9 @@ def attach(domain: Any, original: Any) -> Any:
             remove_all(node, "boot")
     if target_of(node) in map(target_of, domain.iterfind("devices/disk")):
         Path("target/@dev").set(node, free_target(domain, bus if bus in _BUSES else "virtio"))
+    for name in node.xpath("alias/@name"):
+        if domain.xpath("devices/*/alias[@name=$name]", name=name):
+            remove_all(node, "alias")
     provide_controller(domain, bus)
     insert_after_siblings(domain.find("devices"), node)
     return node
@@ -65,6 +72,10 @@ class NewVolumes:
         self.volumes: list[ProvisionedDisk] = []
         # The recovery from the journal tells old volumes from new ones by their names, even in another pool.
         self.attached: set[str] = set()
+        # What the volumes stand for, see original_images.py.
+        self.originals: dict[str, list[str]] = {}
+        # A VM that returns under its own name gets the file names that its entry in the inventory may have.
+        self.reuses_names = False
 
     @property
     def pool(self) -> str:
@@ -96,8 +107,23 @@ class NewVolumes:
         self._context.check_pool(pool)
         return pool
 
-    def restore_disk(self, manifest: Manifest, disk: SavedDisk, node: Any, present: Any | None) -> None:
-        """Plan the volume for a disk of a backup, and make it the image of `node`. `present` is the replaced disk."""
+    def _is_reusable(self, name: str, pool: str, image_format: str) -> bool:
+        """Return whether a restored volume can get a name from the backup, which anybody may have written."""
+        form = r"[A-Za-z0-9][A-Za-z0-9_.+-]{0,100}" if self._context.disk_kind(pool) == "block" else r"\w[^/]{0,100}"
+        is_special = generated_for(name) or is_marker(name, 0) or name.endswith((IMAGE, DESCRIPTOR))
+        has_other_suffix = name.endswith(".raw" if image_format == "qcow2" else ".qcow2")
+        if is_special or has_other_suffix or not (re.fullmatch(form, name) and name.isprintable()):
+            return False
+        if is_taken(pool, name, self._context) or f"{pool}/{name}" in (new.volume_ref for new in self.volumes):
+            return False
+        # Another VM or image can still refer to the lost file.
+        return not self._context.use_of(f"{self._context.pool_path(pool)}/{name}", self._vm).users
+
+    def restore_disk(self, manifest: Manifest, disk: SavedDisk, saved: Any, node: Any, present: Any | None) -> None:
+        """Plan the volume for a disk of a backup, and make it the image of `node`.
+
+        `saved` is the disk in the unchanged definition of the backup, and `present` is the replaced one.
+        """
         pool, context = self._pool_for(disk, present), self._context
         if disk.secret:
             try:
@@ -105,14 +131,19 @@ class NewVolumes:
             except KvmError as error:
                 raise ValidationError(f"VM '{self._vm}': {error}") from error
         is_block = context.disk_kind(pool) == "block"
-        image_format = "raw" if is_block or disk.format == "raw" else "qcow2"
-        name = self.free_name(
-            pool, disk.name if re.fullmatch(r"[\w.-]{1,40}", disk.name) else disk.target, image_format
-        )
+        # The overlays of snapshots are qcow2, whatever the format of the disk is.
+        is_raw = disk.format == "raw" or own_layers(saved)[0].xpath("self::backingStore/format/@type='raw'")
+        image_format, originals = "raw" if is_block or is_raw else "qcow2", image_names(saved)
+        name = originals[0]
+        if not (self.reuses_names and self._is_reusable(name, pool, image_format)):
+            stem = disk.name if re.fullmatch(r"[\w.-]{1,40}", disk.name) else disk.target
+            name = self.free_name(pool, stem, image_format)
         need = MIN_FREE_BYTES + (disk.capacity if is_block else min(self._data_size(manifest, disk), disk.capacity))
         origin = (self._vm, self._history, manifest.id, disk)
         change = RestoreDisk(*origin, pool, name, image_format, need, self._spec.bandwidth, self._report)
         new = self._add(f"disk {disk.name}", pool, name, image_format, change, need)
+        if not self._spec.new_name and (new.path != source_of(saved) or originals != [name]):
+            self.originals[stem_of(name)] = originals
         _set_image(node, new, disk.secret)
         Disk.edit(node, disk_settings(Disk.read(node), is_block, context.is_shared(new.path), False))
 

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
-from datetime import datetime
+from datetime import datetime, timedelta, timezone
 
 from .manifest import Manifest
 from .store import History
@@ -21,9 +21,12 @@ PERIODS: Mapping[str, Callable[[str, datetime], Hashable]] = {
 }
 
 
-def selected(good: Sequence[Manifest], keep: Mapping[str, int]) -> set[str]:
+def selected(good: Sequence[Manifest], keep: Mapping[str, int], now: datetime) -> set[str]:
     """Return the backups that the rules select from the good ones, which are sorted. The newest is always included."""
     chosen = {manifest.id for manifest in good[-1:]}
+    if any(count for rule, count in keep.items() if rule != "last"):
+        # A backup after an accident must not replace the one from before it.
+        chosen.update(manifest.id for manifest in good if now - manifest.time < timedelta(days=1))
     for rule, count in keep.items():
         newest: dict[Hashable, str] = {}
         for manifest in reversed(good):
@@ -46,16 +49,16 @@ def with_parents(backups: Iterable[str], ids: Sequence[str], manifests: Mapping[
 def expired(history: History, keep: Mapping[str, int], new: Manifest | None = None) -> list[str]:
     """Return the backups to remove, the newest first, so that an interruption breaks no chain.
 
-    Damaged backups do not count, and stay until they are older than all that are kept. Those whose manifest cannot be
-    read always stay. `new` is a backup that is about to be added.
+    Damaged backups do not count, and stay until they are older than all that are kept. Protected ones always stay,
+    and so do those whose manifest cannot be read. `new` is a backup that is about to be added.
     """
     added = {new.id: new} if new else {}
     ids, manifests = [*history.ids, *added], {**history.manifests, **added}
     good = [*history.good(), *added.values()]
-    chosen = selected(good, keep)
+    chosen = selected(good, keep, datetime.now(timezone.utc))
     damaged = set(ids).difference(manifest.id for manifest in good)
     oldest = min(chosen, default="")
-    kept = with_parents(
-        [*chosen, *(item for item in damaged if item > oldest or item not in manifests)], ids, manifests
-    )
+    chosen.update(item for item in damaged if item > oldest or item not in manifests)
+    chosen.update(filter(history.is_protected, history.ids))
+    kept = with_parents(chosen, ids, manifests)
     return [backup for backup in reversed(history.ids) if backup not in kept]

@@ -34,7 +34,7 @@ from ..._xml.xml import insert_after_siblings
 from ..clone.images import needs_qemu
 from ..lifecycle import journal
 from ..lifecycle.monitor import has_inactive_images
-from ..migration.state import find_vm
+from ..migration.state import VmOnHost, find_vm
 from ..snapshot.layers import layers_of
 from .manifest import Manifest, Parent, SavedDisk, Tracking
 from .spec import BackupSpec
@@ -119,13 +119,19 @@ def data_disks(config: Any) -> list[Any]:
     return [disk for disk in disks if disk is not seed_disk(config)]
 
 
+def require_vm(host: Hypervisor, name: str) -> VmOnHost:
+    """Return a VM that a task names. Raise KvmError if it does not exist."""
+    vm = find_vm(host, name)
+    if vm is None:
+        raise KvmError(f"VM '{name}' does not exist on {host.uri}; correct the name or the host.")
+    return vm
+
+
 class VmSources:
     """A VM as it is backed up: its definition, its disks, and the names of those that are `excluded`."""
 
     def __init__(self, host: Hypervisor, spec: BackupSpec, name: str) -> None:
-        vm = find_vm(host, name)
-        if vm is None:
-            raise KvmError(f"VM '{name}' does not exist on {host.uri}; correct the name or the host.")
+        vm = require_vm(host, name)
         journal.check_idle(vm.state)
         self._host, self.domain, self.state = host, vm.domain, vm.state
         self._image_of = Identities(host).of

@@ -29,9 +29,10 @@ LATEST, ALL = "latest", "all"
 _STATES = {
     **dict.fromkeys(("mode", "max_increments", "if_older_than", "exclude_disks", "quiesce", "scratch"), (PRESENT,)),
     **dict.fromkeys(("new_name", "disks", "overwrite", "start", "host_devices", "usage"), (RESTORED,)),
+    **dict.fromkeys(("protected", "take_over"), (PRESENT,)),
     "keep": (PRESENT, PRUNED),
     "bandwidth": (PRESENT, RESTORED, VERIFIED),
-    "backup": (VERIFIED, RESTORED, ABSENT),
+    "backup": (PRESENT, VERIFIED, RESTORED, ABSENT),
     "pool": (VERIFIED, RESTORED),
     "boot": (VERIFIED,),
 }
@@ -62,6 +63,8 @@ class BackupSpec:
     usage: bool = False
     pool: str = ""
     boot: bool = False
+    protected: bool | None = None
+    take_over: bool = False
     timeout: int = 300
 
 
@@ -75,6 +78,7 @@ def backup_options() -> dict[str, Any]:
         "max_increments": {"type": "int"},
         "keep": {"type": "dict", "options": {rule: {"type": "int"} for rule in PERIODS}},
         "scratch": {"type": "path"},
+        **{name: {"type": "bool"} for name in ("protected", "take_over")},
         **{name: {"type": "str"} for name in ("if_older_than", "bandwidth", "backup", "new_name", "pool")},
         **{name: {"type": "list", "elements": "str"} for name in ("exclude_disks", "disks")},
         **{name: {"type": "bool"} for name in ("quiesce", "overwrite", "start", "host_devices", "usage", "boot")},
@@ -145,6 +149,9 @@ def _check_combination(spec: BackupSpec) -> None:
         f"'state: absent' selects no backup; set backup to its ID, or to {ALL}": state == ABSENT and not spec.backup,
         f"backup '{printable(spec.backup[:60])}' is invalid; set an ID such as 20260301-021500, or {word}": (
             not is_id and spec.backup not in ("", word)
+        ),
+        "backup only applies to 'state: present' with protected; set that, or correct the state": (
+            state == PRESENT and spec.backup and spec.protected is None
         ),
         "new_name applies to one VM; set one name in names": spec.new_name and not is_one,
         "a VM with new_name replaces nothing; remove overwrite or new_name": spec.new_name and spec.overwrite,

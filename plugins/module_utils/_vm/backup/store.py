@@ -6,6 +6,9 @@
     TARGET/NAME_UUID/ID/manifest.json   see manifest.py
     TARGET/NAME_UUID/ID/vda.qcow2       a full image, or an overlay on ../PARENT/vda.qcow2
     TARGET/NAME_UUID/ID/damaged         why the last verification has failed
+    TARGET/NAME_UUID/ID/protected       if it exists, the backup is not removed
+    TARGET/NAME_UUID/line.json          see descent.py
+    TARGET/NAME_UUID/used-by.HOST.json  see users.py
     TARGET/NAME_UUID/ID.partial/        a backup that is being written or removed
 
 The files of a backup never change.
@@ -38,7 +41,7 @@ from .manifest import (
     parse,
 )
 
-DAMAGED, PARTIAL = "damaged", ".partial"
+DAMAGED, PROTECTED, PARTIAL, LINE = "damaged", "protected", ".partial", "line.json"
 _DIRECTORY = re.compile(f"(.+)_({UUID})", re.DOTALL)
 # Magic number and version, offset and length of the backing file, size, encryption, and incompatible features.
 _QCOW2 = struct.Struct(">8sQI4xQI36xQ")
@@ -155,6 +158,14 @@ class History:
             if os.fstat(file.fileno()).st_size > limit:
                 raise DamagedError(f"{backup}/{name} is larger than {limit // MIB} MiB")
             return file.read()
+
+    def read_own(self, name: str) -> bytes:
+        """Return the content of a small file beside the backups. Raise DamagedError."""
+        return self._content(os.curdir, name, MIB)
+
+    def is_protected(self, backup: str) -> bool:
+        """Return whether a backup must not be removed."""
+        return os.path.lexists(os.path.join(self.directory, backup, PROTECTED))
 
     def content(self, backup: str, name: str) -> bytes:
         """Return the verified content of a small file. Raise DamagedError."""

@@ -17,7 +17,7 @@ from typing import BinaryIO
 from ..._core.errors import KvmError, WaitTimeoutError
 from ..._core.wait import wait_for
 from .manifest import ID, File, Manifest, render
-from .store import DAMAGED, PARTIAL, History, history_of, subdirectories, target_errors
+from .store import DAMAGED, LINE, PARTIAL, PROTECTED, History, history_of, subdirectories, target_errors
 
 _LOCK, _LOCK_SECONDS = ".lock", 900
 _FLAGS = os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW
@@ -48,21 +48,24 @@ def locked_file(path: str) -> Iterator[int]:
 
 @contextmanager
 def writing(target: str, vm: str, uuid: str) -> Iterator[History]:
-    """Provide the backups of a VM, and lock them against the tasks of all hosts. Remove what those have left.
-
-    The directory gets the present name of the VM.
-    """
-    history, former = History(target, vm, uuid), history_of(target, vm, uuid)
+    """Provide the backups of a VM, and lock them against the tasks of all hosts. Remove what those have left."""
+    directory = history_of(target, vm, uuid).directory
     with target_errors(target):
         with suppress(FileExistsError):
-            os.mkdir(former.directory, 0o700)
-        if os.path.islink(former.directory):
-            raise KvmError(f"{former.directory} is a symbolic link; replace it with a directory.")
-        with locked_file(os.path.join(former.directory, _LOCK)):
-            if former.directory != history.directory:
-                os.rename(former.directory, history.directory)
+            os.mkdir(directory, 0o700)
+        if os.path.islink(directory):
+            raise KvmError(f"{directory} is a symbolic link; replace it with a directory.")
+        with locked_file(os.path.join(directory, _LOCK)):
+            history = history_of(target, vm, uuid)
             remove_partial(history)
             yield history
+
+
+def rename_history(history: History, vm: str) -> History:
+    """Give the directory of a locked history the name of its VM. Nothing may use its images."""
+    renamed = History(history.target, vm, history.uuid)
+    os.rename(history.directory, renamed.directory)
+    return renamed
 
 
 def partial_backups(history: History) -> list[str]:
@@ -78,19 +81,36 @@ def remove_partial(history: History) -> None:
         shutil.rmtree(directory)
 
 
-def remove_backup(history: History, backup: str) -> None:
-    """Remove a backup of a locked history. No other one may need it."""
+def discard_backup(history: History, backup: str) -> None:
+    """Make a backup of a locked history an incomplete one, for `remove_partial`. Nothing may need it."""
     directory = os.path.join(history.directory, backup)
     os.rename(directory, directory + PARTIAL)
     _sync(history.directory)
-    shutil.rmtree(directory + PARTIAL)
 
 
 def remove_history(history: History) -> None:
     """Remove the directory of a locked history without backups. Raise OSError if it has other files."""
-    if os.listdir(history.directory) == [_LOCK]:
-        os.unlink(os.path.join(history.directory, _LOCK))
+    names = os.listdir(history.directory)
+    if {_LOCK, LINE}.issuperset(names):
+        for name in names:
+            os.unlink(os.path.join(history.directory, name))
         os.rmdir(history.directory)
+
+
+def replace_file(history: History, name: str, content: bytes | None) -> None:
+    """Replace a file of a history in one step, or remove it for None."""
+    path, temporary = (os.path.join(history.directory, part) for part in (name, f".new-{os.urandom(6).hex()}"))
+    try:
+        if content is None:
+            with suppress(FileNotFoundError):
+                os.unlink(path)
+        else:
+            _write(temporary, content)
+            os.replace(temporary, path)
+    finally:
+        with suppress(FileNotFoundError):
+            os.unlink(temporary)
+    _sync(os.path.dirname(path))
 
 
 def set_marks(history: History, backup: str, problems: Mapping[str, str]) -> None:
@@ -119,6 +139,10 @@ class NewBackup:
         """Write a small file."""
         _write(os.path.join(self._directory, name), content)
         self.files[name] = File(len(content), sha256(content).hexdigest())
+
+    def protect(self) -> None:
+        """Keep the backup from being removed."""
+        _write(os.path.join(self._directory, PROTECTED), b"")
 
     def complete(self, manifest: Manifest) -> None:
         """Write the manifest. The backup exists afterwards, also after a power failure."""

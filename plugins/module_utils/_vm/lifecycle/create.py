@@ -18,7 +18,7 @@ from ..._xml.domain.default_domain import default_domain
 from ..._xml.domain.desired_domain import DesiredDomain
 from ..._xml.domain.devices.device import DeviceSpec, device_class
 from ..._xml.domain.devices.disk import ROOT
-from ..._xml.domain.metadata import edit_metadata
+from ..._xml.domain.metadata import edit_metadata, timestamp
 from ..._xml.domain.properties.domain_properties import DomainProperties
 from ..._xml.xml import remove_element, to_xml
 from . import journal
@@ -100,6 +100,9 @@ def plan_creation(requested: VmSpec, spec: VmSpec, context: PlanContext) -> list
     devices["nics"] = resolve_nics(domain_xml, devices["nics"], context)
     member = {"member": domain_xml.findtext("uuid")} if spec.record.get("fleet") else {}
     metadata = {**_template_metadata(requested, template), **spec.record, **member}
+    if spec.uuid and any(disk.change for disk in disks):
+        # A lost VM may have had this UUID, and its backups are not those of the new disks.
+        metadata["created"] = timestamp()
     edit_metadata(domain_xml, {**metadata, FIXED_ADDRESSES: fixed_record(domain_xml, devices["nics"])})
     machine = {**_DEFAULTS, **_os_machine(requirements), **DomainProperties.infer(spec.machine), **spec.machine}
     if requirements and requirements.uri:

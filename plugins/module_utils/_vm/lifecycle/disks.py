@@ -23,6 +23,7 @@ from ..._xml.domain.devices.cdrom import Cdrom, Floppy, RemovableDrive
 from ..._xml.domain.devices.device import SEED, DeviceSpec
 from ..._xml.domain.devices.disk import CREATE_ONLY, ROOT, Disk, format_of, image_location, preallocation, source_of
 from .disk_backends import DiskRequest, ProvisionedDisk, existing_volume, provision_disk
+from .original_images import stands_for
 from .plan_context import PlanContext
 from .recommended import disk_settings
 from .spec import VmSpec
@@ -171,8 +172,9 @@ def plan_resize(spec: VmSpec, disk: DeviceSpec, node: Any, running: str | None, 
             "remove the size, pool, and volume of the disk."
         )
     images = list(_images(node, volume, context))
+    paths = [image["path"] for image in images if "path" in image]
     for option in ("path", "format", "pool", "volume"):
-        if option in changed:
+        if option in changed and not (option in ("path", "volume") and stands_for(node, paths, changed[option])):
             _check_image(spec.name, disk, option, images)
     return _growth(spec.name, disk, volume, running, context)
 

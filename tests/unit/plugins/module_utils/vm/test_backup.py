@@ -10,7 +10,7 @@ import json
 import random
 import subprocess
 import sys
-from datetime import datetime, timedelta
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 import pytest
@@ -83,6 +83,9 @@ def test_forged_manifest(edit):
         manifest.parse(content, sums_of(content, values["files"]))
 
 
+LATER = datetime(2026, 4, 1, 23, 30, tzinfo=timezone.utc)
+
+
 def backup_at(time, parent=None):
     disk = manifest.SavedDisk("root", "vda", 1, "qcow2", "", "", 0, "", parent and manifest.Parent(parent, ""), None)
     return manifest.Manifest(
@@ -104,7 +107,13 @@ def backup_at(time, parent=None):
 def test_retention(keep, kept):
     """There are two backups each day, from December until Tuesday, the 10th of March."""
     good = [backup_at(datetime(2026, 3, 10, 18) - timedelta(hours=12 * age)) for age in reversed(range(180))]
-    assert " ".join(backup[4:11] for backup in sorted(retention.selected(good, keep))) == kept
+    assert " ".join(backup[4:11] for backup in sorted(retention.selected(good, keep, LATER))) == kept
+
+
+@pytest.mark.parametrize(("keep", "count"), [({"last": 1}, 1), ({"daily": 1}, 2), ({"last": 1, "monthly": 1}, 2)])
+def test_periods_keep_the_last_day(keep, count):
+    good = [backup_at(LATER - timedelta(hours=age)) for age in (25, 23, 0)]
+    assert sorted(retention.selected(good, keep, LATER)) == [backup.id for backup in good[-count:]]
 
 
 def test_parents_are_kept():
@@ -147,6 +156,7 @@ def test_copied_clusters_give_the_content_of_the_disk(is_increment):
         ({"overwrite": True}, "overwrite does not apply to 'state: present'"),
         ({"max_increments": 201}, "out of range"),
         ({"bandwidth": "100"}, "has no unit"),
+        ({"backup": "latest"}, "only applies to 'state: present' with protected"),
         ({"state": "pruned"}, "has no rules"),
         ({"state": "absent"}, "selects no backup"),
         ({"state": "absent", "backup": "latest"}, "is invalid"),
