@@ -19,3 +19,9 @@
 
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml
+
+    - name: Report the VMs that were not restored
+      ansible.builtin.fail:
+        msg: "{{ __kvm_refused.lines }}"
+      when: __kvm_refused.lines | default([]) | length > 0
+      run_once: true

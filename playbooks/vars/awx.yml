@@ -30,6 +30,8 @@ __awx_job_templates:
       kvm_backup_state: { question_name: State, type: multiplechoice, choices: [present, verified, pruned, listed] }
       kvm_backup_policy: { question_name: Only this policy, type: text }
       kvm_backup_full: { question_name: Create full backups, type: multiplechoice, choices: ["true", "false"] }
+      kvm_backup_protected: { question_name: Protect the new backups, type: multiplechoice, choices: ["true", "false"] }
+      kvm_backup_take_over: { question_name: Take over the backups of another copy, type: multiplechoice, choices: ["true", "false"] }
       kvm_backup_boot: { question_name: Boot a copy to verify it, type: multiplechoice, choices: ["true", "false"] }
   balance:
     description: Migrate VMs to balance the load and to repair affinity, and adjust their balloons.

@@ -265,6 +265,14 @@ backups:
     description: 'Playbook `backup`: to verify a VM, also boot a copy of its newest backup.'
     type: bool
     default: false
+  kvm_backup_protected:
+    description: 'Playbook `backup`: keep the new backups from being removed.'
+    type: bool
+    default: false
+  kvm_backup_take_over:
+    description: 'Playbook `backup`: back up the selected VMs although their backups are those of another copy.'
+    type: bool
+    default: false
   kvm_restore_target:
     description: 'Playbook `restore`: the only directory or pool to read. The default is all targets of the inventory.'
     type: str

@@ -12,6 +12,9 @@
     quiesce: "{{ item.quiesce | default(omit) }}"
     scratch: "{{ item.scratch | default(omit) }}"
     boot: "{{ item.boot | default(omit) }}"
+    protected: "{{ item.protected | default(omit) }}"
+    take_over: "{{ item.take_over | default(omit) }}"
+    other_hosts: "{{ __kvm_plan.hosts[inventory_hostname].other_hosts or omit }}"
     uri: "{{ kvm_uri | default(omit) }}"
   loop: "{{ __kvm_plan.hosts[inventory_hostname].tasks }}"
   loop_control:

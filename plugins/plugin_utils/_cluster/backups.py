@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+import json
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._vm.backup.policy import OPTIONS, Policy, default_target, inventory_policies, policies_of
@@ -31,9 +32,10 @@ def targets_of(settings: Facts) -> list[str]:
     return list(filter(None, dict.fromkeys([_default_target(settings), *(p["target"] for p in _policies(settings))])))
 
 
-def read_targets(host: Reader, targets: Sequence[str]) -> dict[str, Any]:
+def read_targets(host: Reader, targets: Sequence[str], compare_vms: bool = False) -> dict[str, Any]:
     """Return the VMs with backups by target, and the errors of the targets that the host cannot read."""
-    results = {target: host.preview("kvm_backup_info", target=target, details=False) for target in targets}
+    options = {"details": False, "compare_vms": compare_vms}
+    results = {target: host.preview("kvm_backup_info", target=target, **options) for target in targets}
     return {
         "backups": {target: result["vms"] for target, result in results.items() if not result.get("failed")},
         "unread_targets": [result["msg"] for result in results.values() if result.get("failed")],
@@ -55,8 +57,10 @@ def age_text(seconds: int | None) -> str:
 
 def read(host: Reader) -> dict[str, Any]:
     """Read the VMs of a host, and for a list also its targets."""
-    is_listed = str(host.settings["backup_state"]).lower() == "listed"
-    return {**read_state(host), **read_targets(host, targets_of(host.settings) if is_listed else ())}
+    state = str(host.settings["backup_state"]).lower()
+    prunes = state in ("present", "pruned") and any(policy.get("keep") for policy in _policies(host.settings))
+    targets = targets_of(host.settings) if state == "listed" else ()
+    return {**read_state(host, *(["images"] if prunes else [])), **read_targets(host, targets, compare_vms=True)}
 
 
 def plan_backups(cluster: Cluster) -> Plan:
@@ -71,7 +75,14 @@ def plan_backups(cluster: Cluster) -> Plan:
     vms = {name: [vm for vm in host.vms if vm["name"] in set(names[name])] for name, host in cluster.hosts.items()}
     if state == "listed":
         return Plan(notes=[*_ages(cluster, vms), *target_notes(cluster), *silence_notes(cluster)])
-    parts = {name: {"tasks": list(_tasks(host, vms[name], state, is_chosen))} for name, host in cluster.hosts.items()}
+    copies = _copies(cluster, vms)
+    if settings["backup_take_over"]:
+        refuse([] if is_chosen else ["kvm_backup_take_over applies to single VMs; set kvm_select."])
+        refuse(f"{text}; remove the old copy, or limit the run to the host of the right one." for text in copies)
+    parts: dict[str, dict[str, Any]] = {}
+    for name, host in cluster.hosts.items():
+        tasks = list(_tasks(host, vms[name], state, is_chosen))
+        parts[name] = {"tasks": tasks, "other_hosts": other_hosts(cluster, name) if _prunes(tasks) else ""}
     covered = {(host, name) for host, part in parts.items() for task in part["tasks"] for name in task["names"]}
     others = (
         []
@@ -80,7 +91,32 @@ def plan_backups(cluster: Cluster) -> Plan:
     )
     notes = [f"No policy selects {', '.join(others)}."] if others and state == "present" else []
     steps = [Step("backups", (name for name, part in parts.items() if part["tasks"]))]
+    notes += [f"{text}. Only one of these copies continues its backups; remove the other." for text in copies]
     return Plan(steps, parts, [*notes, *silence_notes(cluster)])
+
+
+def _prunes(tasks: Sequence[Facts]) -> bool:
+    return any(task.get("keep") for task in tasks)
+
+
+def other_hosts(cluster: Cluster, host: str) -> str:
+    """Return the option `other_hosts` as text, which Ansible does not copy value by value.
+
+    Other clusters can have the same target.
+    """
+    states = {name: other.state for name, other in cluster.others.items() if other}
+    known = {name: state["images_in_use"] for name, state in states.items() if state.get("images_in_use")}
+    return json.dumps({**known, **cluster.other_images(host)})
+
+
+def _copies(cluster: Cluster, vms: Mapping[str, Sequence[Facts]]) -> list[str]:
+    """Return a sentence for each of these VMs that is on several hosts."""
+    hosts: dict[str, list[str]] = {}
+    for name, host in cluster.play.items():
+        for vm in host.vms if host else ():
+            hosts.setdefault(vm["uuid"], []).append(name)
+    selected = {vm["uuid"]: vm["name"] for found in vms.values() for vm in found}
+    return [f"{name} is on {' and '.join(hosts[uuid])}" for uuid, name in selected.items() if len(hosts[uuid]) > 1]
 
 
 def _tasks(host: Host, vms: Sequence[Facts], state: str, is_chosen: bool) -> Iterator[dict[str, Any]]:
@@ -93,12 +129,18 @@ def _tasks(host: Host, vms: Sequence[Facts], state: str, is_chosen: bool) -> Ite
     found = {
         vm["name"]: list(policies_of(policies, host.name, vm)) or fallback for vm in vms if not vm.get("incomplete")
     }
+    # Earlier VMs with the same names can have backups too.
+    keys = {vm["name"]: vm["name" if state == "present" else "uuid"] for vm in vms}
+    new = {
+        "mode": "full" if host.settings["backup_full"] else "incremental",
+        **{option: True for option in ("protected", "take_over") if host.settings[f"backup_{option}"]},
+    }
     for policy in (policy for policy in (*policies, default) if only in (None, "", policy["name"])):
-        names = [name for name, own in found.items() if policy in own]
+        names = [keys[name] for name, own in found.items() if policy in own]
         refuse([NO_TARGET] if names and not policy["target"] else [])
         options = {option: policy[option] for option in OPTIONS if option in policy}
         values = {
-            "present": {**options, "mode": "full" if host.settings["backup_full"] else "incremental"},
+            "present": {**options, **new},
             "verified": {"boot": host.settings["backup_boot"], "bandwidth": options.get("bandwidth")},
             "pruned": {"keep": options.get("keep")},
         }[state]
@@ -117,7 +159,8 @@ def _ages(cluster: Cluster, vms: dict[str, list[Facts]]) -> list[str]:
         found: dict[str, list[tuple[Any, ...]]] = {}
         for target, saved in ((target, item) for target, items in host.facts["backups"].items() for item in items):
             cells = (saved["last_good"] or "none", age_text(saved["age"]), len(saved["ids"]), target)
-            found.setdefault(saved["uuid"], []).append(cells)
+            other = ("none: they are those of another copy", "", 0, target)
+            found.setdefault(saved["uuid"], []).append(other if saved.get("is_other_copy") else cells)
         rows += [
             (vm["name"], name, *cells) for vm in vms[name] for cells in found.get(vm["uuid"], [("none", "", 0, "")])
         ]

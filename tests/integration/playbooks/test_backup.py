@@ -19,7 +19,7 @@ from tests.integration.support.fixtures import assert_success
 from tests.integration.support.marks import disk, memory_pool
 from tools.pages import commands
 
-TIMERS, START, LOG, BACK_UP, AGES, VERIFY, INIT, SEND = commands("backup.md")
+TIMERS, START, LOG, BACK_UP, PROTECT, AGES, VERIFY, INIT, SEND, TAKE_OVER = commands("backup.md")
 LIST, COPY, IN_PLACE, ALL, FETCH, SUMS, CONVERT = commands("restore.md")
 
 NAME, TARGET = "t-backups", "/srv/shared/t-backups"
@@ -45,6 +45,10 @@ def run(command, *options, code=0, **variables):
     result = play(playbook.rpartition(".")[2], inventory, *arguments, "--limit", ",".join(HOSTS), *options)
     assert result.code == code, result.output
     return result
+
+
+def report():
+    return " ".join(play("report", INVENTORY, "--limit", ",".join(HOSTS)).output.split())
 
 
 @pytest.fixture
@@ -120,8 +124,7 @@ def test_back_up_and_restore(vms):
     run(BACK_UP)
     assert db.history()["backups"][0]["excluded_disks"] == ["swap"]
     assert re.search(rf"{db.name} +h2 +{db.ids()[0]} +\d+ min.*{web.name} +h3 +none", run(AGES).output, re.DOTALL)
-    report = " ".join(play("report", INVENTORY, "--limit", ",".join(HOSTS)).output.split())
-    assert re.findall(r"without a good backup: (\S+)\.", report) == [web.name]
+    assert re.findall(r"without a good backup: (\S+)\.", report()) == [web.name]
     run(BACK_UP.partition(" -e")[0])
     assert not any(run(VERIFY).changed.values())
     assert re.search(rf"{db.name} +{db.ids()[1]} .* {db.domain.UUIDString()}", run(LIST).output)
@@ -191,3 +194,42 @@ def test_restore_keeps_an_image_that_another_host_uses(vms):
     assert (result.code, f"kept {path}" in " ".join(result.output.split())) == (0, True), result.output
     assert old.path() != path
     db.sh("test", "-e", path)
+
+
+def test_timer_refuses_an_old_copy(vms):
+    """The first host was lost, and has returned with its VM."""
+    db, _web = vms
+    policies = [{"name": "nightly", "select": db.name, "schedule": "daily", "keep": {"last": 1}, "max_increments": 0}]
+    run(TIMERS, kvm_backup_policies=policies)
+    db.sh(*shlex.split(START))
+    db.domain.destroy()
+    restored = replace(db, host="h3")
+    restored.do(state="restored")
+    run(PROTECT.replace("kvm_select=db01", "kvm_select=on_h3"), kvm_backup_policies=policies)
+    ids = restored.ids()
+
+    assert "failed" in db.sh("sh", "-c", f"{START} 2>&1 || true")
+
+    assert "does not descend from its backups" in db.sh(*shlex.split(LOG))
+    assert re.search(rf"{db.name} +h2 +none: they are those of another copy", run(AGES).output)
+    assert db.name in re.search(r"h2: Has VMs without a good backup: \S+", report())[0]
+    assert (db.ids(), db.history()["backups"][-1]["protected"]) == (ids, True)
+    assert f"{db.name} is on h2 and h3; remove the old copy" in run(TAKE_OVER, code=2).output
+    restored.delete()
+    run(TAKE_OVER)
+    db.sh(*shlex.split(START))
+
+
+def test_ambiguous_name_does_not_stop_other_restores(vms):
+    db, web = vms
+    web.back_up()
+    for _count in range(2):
+        db.create(state="stopped", force=True, timeout=1)
+        db.back_up()
+        db.delete()
+    web.delete()
+
+    result = run(ALL, code=2, kvm_restore_host="h3")
+
+    assert f"several VMs '{db.name}'" in str(result.failures())
+    assert web.read() == 2

@@ -10,6 +10,7 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.backups import plan_backups
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture import Cluster
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.restore import check_quotas, plan_restore
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, vm
@@ -29,7 +30,7 @@ def tasks_of(plan):
         ({"backup_policies": POLICIES}, [("h1", "/db", "db")]),
         ({"backup_policies": POLICIES, "select": "on_h1"}, [("h1", "/db", "db"), ("h1", "pool", "web")]),
         ({"backup_policies": POLICIES, "select": "all", "backup_policy": "db"}, [("h1", "/db", "db")]),
-        ({"backup_policies": POLICIES, "select": "all", "backup_state": "pruned"}, [("h1", "/db", "db")]),
+        ({"backup_policies": POLICIES, "select": "all", "backup_state": "pruned"}, [("h1", "/db", "u-db")]),
     ],
 )
 def test_backup(settings, tasks):
@@ -73,7 +74,7 @@ def test_restore(settings, tasks):
         ({"select": "all", "backups": []}, "The targets have no backups"),
         ({"select": "lost", "restore_host": "h1, h9"}, "h9 has not read the backups of lost"),
         ({"select": "new"}, "nothing matches 'new'"),
-        ({"select": "db", "restore_backup": "3"}, "have no backup 3; the last are 1, 2"),
+        ({"select": "db", "restore_backup": "3"}, "db has no backup 3; its last ones are 1, 2"),
         ({"select": "db", "restore_host": "h2", "restore_overwrite": True}, "db exists on h1"),
         ({"select": "lost", "vms": {"h1": []}}, "lost may still exist on h2, h3"),
         ({"select": "all", "restore_name": "copy"}, "applies to one VM"),
@@ -83,6 +84,76 @@ def test_restore(settings, tasks):
 def test_refused_restore(settings, error):
     with pytest.raises(ValidationError, match=error):
         restore(**settings)
+
+
+def refusals_of(plan):
+    return " ".join(plan.variables["__kvm_refused"]["lines"])
+
+
+EARLIER_DB = saved("db", "h1", "0", uuid="u-earlier")
+RENAMED = {"h1": [vm("archive", uuid="u-db"), vm("db", uuid="u-new")], "h2": [], "h3": []}
+OVERWRITE = {"restore_overwrite": True}
+
+
+@pytest.mark.parametrize(
+    ("settings", "uuids", "refusal"),
+    [
+        # A VM was deleted and created again.
+        ({"select": "all", "backups": [*SAVED, EARLIER_DB]}, ["u-lost", "u-old"], ""),
+        ({"select": "all", "backups": [*SAVED, EARLIER_DB], **OVERWRITE}, ["u-db", "u-lost", "u-old"], ""),
+        ({"select": "db, lost", "backups": [*SAVED, EARLIER_DB], **OVERWRITE}, ["u-lost"], "u-earlier (was on h1"),
+        (
+            {"select": "all", "backups": [*SAVED, saved("old", "h1", "2", uuid="other")]},
+            ["u-lost"],
+            "several VMs 'old'",
+        ),
+        ({"select": "db", "backups": [*SAVED, EARLIER_DB], "restore_backup": "2", **OVERWRITE}, ["u-db"], ""),
+        # The present VM has no backups.
+        ({"select": "all", "backups": [EARLIER_DB, SAVED[1]], **OVERWRITE}, ["u-lost"], "and u-db (on h1)"),
+        ({"select": "u-earlier", "backups": [EARLIER_DB], **OVERWRITE}, ["u-earlier"], ""),
+        ({"select": "archive", "vms": RENAMED, **OVERWRITE}, ["u-db"], ""),
+        ({"select": "db, lost", "restore_backup": "2", **OVERWRITE}, ["u-db"], "lost has no backup 2"),
+        # It has left its host, or a copy of it has stayed there.
+        ({"select": "on_h1", "vms": {**VMS, "h1": [], "h3": VMS["h1"]}, **OVERWRITE}, [], ""),
+        ({"select": "db, lost", "vms": {**VMS, "h3": VMS["h1"]}, **OVERWRITE}, ["u-lost"], "db exists on h1 and h3"),
+        ({"select": "db", "vms": {**VMS, "h3": VMS["h1"]}, "restore_host": "h3", **OVERWRITE}, ["u-db"], ""),
+    ],
+)
+def test_names_are_reused(settings, uuids, refusal):
+    plan = restore(**settings)
+    assert sorted(uuid for task in tasks_of(plan) for uuid in task[2:]) == uuids
+    assert all(any(f"of VM {uuid} " in line for line in plan.notes) for uuid in uuids)
+    assert (refusal in refusals_of(plan), bool(refusals_of(plan))) == (True, bool(refusal))
+
+
+def test_former_name_does_not_select_a_renamed_vm():
+    with pytest.raises(ValidationError, match="backed up as db is now named archive"):
+        restore(select="db", vms=RENAMED, **OVERWRITE)
+
+
+def restore_in_two_clusters(own=(), **settings):
+    """Return the plans of both. The cluster of h1 has lost its db, and that of k1 has its own."""
+    backups = {"backups": {"/t": [SAVED[0], saved("db", "k1", "1", uuid="u-other")]}, "unread_targets": []}
+    vms = {**{name: [] for name in own}, "k1": [vm("db", uuid="u-other")]}
+    hosts = cluster("kvm", vms, facts=dict.fromkeys(vms, backups), backup_target="/t", **settings).hosts
+    hosts = {name: replace(host, settings={**host.settings, "cluster": name[0]}) for name, host in hosts.items()}
+    groups = {"kvm_hosts": ["h1", "k1"]}
+
+    def plan(name):
+        others = {other: host for other, host in hosts.items() if other != name}
+        own = Cluster([name], {name: hosts[name]}, others=others, groups=groups)
+        return plan_restore(replace(own, settings_of=lambda host: {"cluster": host[0]}))
+
+    return [task for name in hosts for task in tasks_of(plan(name))]
+
+
+def test_two_clusters_have_a_name():
+    assert restore_in_two_clusters(["h1"], select="on_h1", **OVERWRITE) == [("h1", "/t", "u-db")]
+    assert restore_in_two_clusters(["h1"], select="all") == [("h1", "/t", "u-db")]
+    with pytest.raises(ValidationError, match=r"several VMs 'db': u-other \(on k1.*u-db \(was on h1"):
+        restore_in_two_clusters(["h1"], select="db", **OVERWRITE)
+    with pytest.raises(ValidationError, match="db belongs to cluster h, where no host has read its backups"):
+        restore_in_two_clusters(select="on_h1", **OVERWRITE)
 
 
 def test_lost_host_only_prevents_copies_within_a_quota():
