@@ -28,6 +28,9 @@ class Disk:
     host: object = None
     source: list | None = None
     files: list = field(default_factory=list)
+    # It stays the same if a restore or a rebuild replaces the content.
+    origin: object = field(default_factory=object)
+    by_virsh: bool = False
 
 
 class KeptNames(set):
@@ -67,7 +70,6 @@ class Snapshot:
     external: bool = True
     # Another program has overwritten one of its images.
     overwritten: bool = False
-    protected: bool = False
 
     @property
     def disks(self):
@@ -100,6 +102,13 @@ class Vm:
     # Its disks are based on a snapshot of another VM.
     is_linked: bool = False
     protected: bool = False
+    owner: str = ""
+    # Only for an old copy: its backups have been continued by the VM that has moved on.
+    is_outdated: bool = False
+
+    @property
+    def uuid(self):
+        return self.identity[0]
 
     @property
     def active(self):
@@ -142,9 +151,7 @@ class Vm:
         disks = self.live if self.active else self.config
         content = {disk: (disk.marks, disk.size) for target, disk in disks.items() if target != without}
         live = dict(self.live) if memory else None
-        self.snapshots[name] = Snapshot(
-            self.current, dict(self.config), live, content, external, protected=self.protected
-        )
+        self.snapshots[name] = Snapshot(self.current, dict(self.config), live, content, external)
         self.current = name
 
     def delete_snapshot(self, name, children=False):
@@ -161,7 +168,7 @@ class Vm:
         """Revert to a snapshot, and return the disks that have its content again."""
         snapshot, was_active = self.snapshots[name], self.active
         self.set_power("stopped")
-        self.config, self.current, self.protected = dict(snapshot.config), name, snapshot.protected
+        self.config, self.current = dict(snapshot.config), name
         if snapshot.live is not None:
             self.live, self.power = dict(snapshot.live), "running"
         elif was_active:
@@ -170,3 +177,24 @@ class Vm:
         for disk in reverted:
             disk.marks, disk.size = snapshot.content[disk]
         return reverted
+
+
+@dataclass
+class Backup:
+    """`vm` is a copy of the VM whose data it has, with copies of its disks in `config`."""
+
+    id: str
+    vm: Vm
+    protected: bool = False
+
+
+@dataclass
+class History:
+    """The backups of a UUID. `name` is that of the last one, and `line` the VM that may add further ones."""
+
+    uuid: str
+    name: str
+    line: Vm
+    backups: list = field(default_factory=list)
+    # The backups on which another VM has an overlay.
+    used: set = field(default_factory=set)

@@ -51,6 +51,7 @@ def check(world):
     world.observe()
     for host, seen in world.seen.items():
         names = {vm.name for vm in world.vms.values() if vm.host is host}
+        names.update(copy.name for copy in world.old_copies.values() if copy.host is host)
         found = seen["vms"].keys() - world.borrowers.keys()
         require(found == names, "wrong VMs", f"{host.name} has {sorted(found)} instead of {sorted(names)}")
     for vm in world.vms.values():
@@ -68,6 +69,8 @@ def _check_vm(vm, view):
     require(view["power"] == vm.power, "wrong power state", f"{vm.name} is {view['power']} instead of {vm.power}")
     require(bool(view["config"]) == vm.persistent, "wrong persistence", vm.name)
     require((view["config"] or view["live"])["protected"] == vm.protected, "wrong protection", vm.name)
+    owner = (view["config"] or view["live"])["owner"]
+    require(owner == vm.owner, "wrong owner", f"{vm.name} belongs to '{owner}' instead of '{vm.owner}'")
     identity = [view["uuid"], (view["config"] or view["live"])["macs"]]
     vm.identity = vm.identity or identity
     require(vm.identity == identity, "wrong UUID or MAC addresses", vm.name)

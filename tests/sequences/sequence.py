@@ -14,7 +14,15 @@ from tests.sequences.oracle import WrongError
 from tests.sequences.steps import all_steps
 from tests.sequences.world import HostError, NotPossibleError, Picker, World
 
-_SNAPSHOT_STEPS = ("create_snapshot", "revert", "delete_snapshot")
+# The steps of narrow sequences, by the remainder of their seeds.
+_FOCUS = {
+    1: ("create_snapshot", "revert", "delete_snapshot"),
+    2: (
+        *("back_up", "prune_backups", "remove_backups", "restore_in_place", "restore_lost_vm", "restore_namesake"),
+        *("create_vm", "create_lost_vm", "delete_vm", "restore_vm", "rename_vm", "swap_names", "set_owner"),
+        *("virsh_replace_disk", "run_from_backup", "restore_beside_old_copy", "leave_old_copy", "back_up_old_copy"),
+    ),
+}
 
 
 @dataclass(frozen=True)
@@ -56,17 +64,17 @@ class Runner:
     def run_seed(self, seed):
         rng = random.Random(seed)
         length = rng.randint(10, 30) if len(self.hosts) == 1 else rng.randint(6, 14)
-        return self.run(self._random_steps(rng, is_narrow=seed % 5 == 1), length)
+        return self.run(self._random_steps(rng, _FOCUS.get(seed % 5, ())), length)
 
-    def _random_steps(self, rng, is_narrow):
+    def _random_steps(self, rng, focus):
         """Each sequence prefers a few kinds of steps, so that it reaches states that need several of them.
 
-        A narrow sequence has only snapshots, and four other kinds of steps.
+        A narrow sequence has only the steps of its `focus`, and four other kinds of steps.
         """
         weights = [step.weight * rng.choice((0.1, 0.3, 1, 4)) for step in self._steps.values()]
-        if is_narrow:
-            others = {name: step.weight for name, step in self._steps.items() if name not in _SNAPSHOT_STEPS}
-            chosen = {*_SNAPSHOT_STEPS, *rng.choices(list(others), list(others.values()), k=4)}
+        if focus:
+            others = {name: step.weight for name, step in self._steps.items() if name not in focus}
+            chosen = {*focus, *rng.choices(list(others), list(others.values()), k=4)}
             weights = [name in chosen for name in self._steps]
         fault_rate = rng.choice((0, 0, 0.15, 0.4))
         yield Step(rng.choice(("create_vm", "define_foreign_vm")), rng.getrandbits(32))

@@ -90,7 +90,8 @@ class World:
         self.borrowers = {}
         # What can be restored, by kind and name.
         self.trash = {}
-        self.backups = []
+        # Backups by UUID, and the stopped VMs that were left on a host when their data moved on, by UUID.
+        self.histories, self.old_copies = {}, {}
         self.pick, self.fault, self.log, self.seen = Picker(0), None, [], {}
         self._observed = None
         self._writes = self._files = 0
@@ -99,6 +100,9 @@ class World:
         """Return a random VM that meets a condition."""
         vms = (vm for vm in self.vms.values() if (vm.persistent or transient) and condition(vm))
         return self.pick.one(vms, key=lambda vm: vm.name)
+
+    def names_in_use(self):
+        return {*self.vms, *(copy.name for copy in self.old_copies.values())}
 
     def new_disk(self, vm, target, **properties):
         self.disks.append(Disk(vm, target, **properties))

@@ -71,6 +71,7 @@ def _definition(tree):
         "disks": disks,
         "media": others,
         "protected": bool(tree.xpath("metadata/*/*[local-name()='protected']")),
+        "owner": tree.xpath("string(metadata/*/*[local-name()='owner'])"),
         "macs": tree.xpath("devices/interface/mac/@address"),
         "files": [*others, *(path for disk in disks.values() for path in disk["files"])],
     }

@@ -45,8 +45,24 @@ def clone_vm(world):
 def rename_vm(world):
     pick = world.pick
     vm = world.vm(transient=True)
-    old, new = vm.name, pick.one(name for name in (*NAMES, "new name") if name not in world.vms)
+    new = pick.one(name for name in (*NAMES, "new name") if name not in world.names_in_use())
     options = pick.one([{}, {"apply": "restart"}, {"state": "stopped"}, {"apply": "restart", "state": "running"}])
+    _rename(world, vm, new, options)
+
+
+@step(2, ANY)
+def swap_names(world):
+    def is_free(vm):
+        return vm.power != "saved" and vm.name not in world.migrated and vm.uuid not in world.old_copies
+
+    first = world.vm(is_free)
+    second = world.vm(lambda vm: is_free(vm) and vm is not first)
+    for vm, name in ((first, world.new_name("between")), (second, first.name), (first, second.name)):
+        _rename(world, vm, name, {"state": "stopped"})
+
+
+def _rename(world, vm, new, options):
+    old = vm.name
     may_refuse = not vm.persistent or new in world.migrated
     was_saved = vm.power == "saved"
     world.fault = None if was_saved else world.fault  # The first run resumes the VM. A second one would rename it.

@@ -14,7 +14,7 @@ def pick_pool(world):
 def free_name(world, names):
     """Return a name for a new VM. Few VMs get more steps each."""
     room = not world.vms or (len(world.vms) < 3 and world.pick.chance(0.5 / len(world.vms)))
-    return world.pick.one(name for name in names if room and name not in world.vms)
+    return world.pick.one(name for name in names if room and name not in world.names_in_use())
 
 
 def free_target(world, vm):

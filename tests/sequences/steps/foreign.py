@@ -53,7 +53,7 @@ def _new_disk(world, vm, target):
         for host in world.hosts:
             host.refresh()
     world.log.append(f"create a {image_format} image{' on a golden image' * bool(backing)} for {target}: {source}")
-    disk = world.new_disk(vm.name, target, marks=marks, encrypted=image_format == "luks")
+    disk = world.new_disk(vm.name, target, marks=marks, encrypted=image_format == "luks", by_virsh=True)
     return disk, _disk_xml(target, image_format, kind, source)
 
 
@@ -93,6 +93,21 @@ def virsh_detach_disk(world):
     target = world.pick.one(getattr(vm, kind).keys() - {"sda"})
     world.virsh(vm, "detach-disk", target, f"--{kind}")
     del getattr(vm, kind)[target]
+    world.with_kept_volumes.add(vm.name)
+
+
+@step(2, ANY)
+def virsh_replace_disk(world):
+    """The new disk has the target of the old one."""
+    vm = world.vm(lambda vm: vm.power != "saved" and not vm.pending and not world.is_stateless(vm))
+    target = world.pick.one(vm.config.keys() - {"sda"})
+    disk, xml = _new_disk(world, vm, target)
+    world.virsh(vm, "detach-disk", target, "--config", *["--live"] * vm.active)
+    world.log.append(f"virsh attach-device '{vm.name}' {target}")
+    flags = libvirt.VIR_DOMAIN_AFFECT_CONFIG | libvirt.VIR_DOMAIN_AFFECT_LIVE * vm.active
+    vm.host.domain(vm.name, "attachDeviceFlags", xml, flags)
+    vm.config[target] = disk
+    vm.live.update({target: disk} if vm.active else {})
     world.with_kept_volumes.add(vm.name)
 
 
@@ -162,7 +177,7 @@ def virt_clone(world):
     """Like virt-clone, copy the writable disks and the XML with its metadata."""
     original = world.vm(lambda vm: vm.power == "stopped" and not vm.encrypted)
     vm = Vm(free_name(world, ["copy"]), original.host, {}, foreign=original.foreign, template=original.template)
-    vm.protected = original.protected
+    vm.protected, vm.owner = original.protected, original.owner
     tree = etree.fromstring(vm.host.domain(original.name, "XMLDesc", libvirt.VIR_DOMAIN_XML_INACTIVE))
     tree.remove(tree.find("uuid"))
     tree.find("name").text = vm.name
@@ -184,10 +199,19 @@ def virt_clone(world):
 @step(0.7, ANY)
 def define_borrower(world):
     """Define a VM that has the same disk as another one."""
-    vm = world.vm(lambda vm: not vm.encrypted and not world.borrowers)
+    vm = world.vm(lambda vm: not vm.encrypted and "borrower" not in world.borrowers)
     disk = vm.config[world.pick.one(vm.config)]
     xml = _disk_xml("sda", disk.source[1], "file", f"file={quoteattr(disk.files[0])}")
     world.log.append(f"virsh define borrower, with the disk {disk.files[0]}")
     vm.host.define(_DOMAIN.format(name="borrower", disks=xml))
     world.borrowers["borrower"] = (disk.files[0], disk.marks)
     world.with_kept_volumes.add(vm.name)
+
+
+def define_reader(world, host, name, path, marks):
+    """Define a VM with an overlay on a qcow2 image, which must keep its marks from now on."""
+    overlay = f"/srv/media/{world.new_name('reader')}.qcow2"
+    world.log.append(f"virsh define {name} on {host.name}, with an overlay on {path}")
+    host.create_image(overlay, "qcow2", None, None, (path, "qcow2"))
+    host.define(_DOMAIN.format(name=name, disks=_disk_xml("sda", "qcow2", "file", f"file={quoteattr(overlay)}")))
+    world.borrowers[name] = (overlay, marks)

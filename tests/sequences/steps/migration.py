@@ -46,15 +46,16 @@ def _migrate(world, source, vms, **selection):
 
 @step(14, hosts=(2,))
 def migrate(world):
-    vm = world.vm(transient=True)
+    vm = world.vm(lambda vm: vm.uuid not in world.old_copies, transient=True)
     _migrate(world, vm.host, [vm], name=vm.name)
 
 
 @step(4, hosts=(2,))
 def evacuate(world):
     """Migrate all VMs of a host in one task, as the role host_maintenance does."""
-    source = world.vm(lambda vm: not _cannot_migrate(world, vm)).host
-    vms = [vm for vm in world.vms.values() if vm.host is source and not _cannot_migrate(world, vm)]
+    free = [vm for vm in world.vms.values() if not _cannot_migrate(world, vm) and vm.uuid not in world.old_copies]
+    source = world.vm(free.__contains__).host
+    vms = [vm for vm in free if vm.host is source]
     is_all = len(vms) == len(world.seen[source]["vms"])
     _migrate(world, source, vms, **({"all": True} if is_all else {"names": [vm.name for vm in vms]}))
 
@@ -66,6 +67,7 @@ def recover(world):
     def is_shared(vm):
         files = files_of(world.view(vm))
         is_plain = vm.disks and vm.power != "saved" and not (vm.previous or world.is_lent(vm))
+        is_plain = is_plain and vm.uuid not in world.old_copies
         return is_plain and all(path.startswith(POOLS["shared"]) for path in files)
 
     vm = world.vm(is_shared)

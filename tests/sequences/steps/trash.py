@@ -15,9 +15,14 @@ def restore_vm(world):
     name = world.pick.one(key for kind, key in world.trash if kind == "vm")
     vm, disks, templates = world.trash["vm", name]
     is_taken = name in world.vms
-    if is_taken and world.vms[name].host is not vm.host:
+    twins = [other for other in (*world.vms.values(), *world.old_copies.values()) if other.uuid == vm.uuid]
+    if any(other.host is not vm.host for other in (*twins, world.vms.get(name, vm))):
         raise NotPossibleError
     world.allow_only_kills()
+    if twins:
+        result = world.task(vm.host, "kvm_trash", {"state": "restored", "names": [name]}, may_refuse=True)
+        require(not result or result.get("warnings"), "an undelete was taken for an interrupted one", name)
+        return
     result = world.task(vm.host, "kvm_trash", {"state": "restored", "names": [name]})
     if is_taken:
         require(result.get("warnings"), "a VM was not restored, and there is no warning", name)

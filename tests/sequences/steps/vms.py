@@ -15,11 +15,14 @@ NAMES = ("web", "db", "web-2")
 
 @step(3, ANY)
 def create_vm(world):
+    create(world, Vm(free_name(world, NAMES), world.pick.one(world.hosts, key=lambda host: host.name), {}))
+
+
+def create(world, vm, **more):
     pick = world.pick
-    vm = Vm(free_name(world, NAMES), pick.one(world.hosts, key=lambda host: host.name), {})
     power = pick.one(["running", "stopped"]) if pick.chance(0.6) else "running"
     root = {"name": "root", "bus": "scsi", "target": "sda"}
-    options = {**SMALL, "pool": pick_pool(world), "state": power, "disks": [root]}
+    options = {**SMALL, "pool": pick_pool(world), "state": power, "disks": [root], **more}
     options["cdroms"] = [{"name": "sdg", "bus": "scsi", "target": "sdg"}]
     if pick.chance(0.6):
         vm.template = provide_template(world, pick.one(VERSIONS))
@@ -45,6 +48,13 @@ def create_vm_with_used_uuid(world):
     other = world.vm(transient=True)
     options = {**SMALL, "uuid": other.identity[0], "pool": "first", "disks": [{"size": "1MiB"}]}
     require(not change_vm(world, Vm("twin", other.host, {}), may_refuse=True, **options), "a UUID is used twice")
+
+
+@step(2, ANY)
+def set_owner(world):
+    vm = world.vm()
+    vm.owner = world.pick.one(owner for owner in ("ann", "bob", "cy") if owner != vm.owner)
+    change_vm(world, vm, owner=vm.owner)
 
 
 @step(6, ANY)
@@ -113,7 +123,9 @@ def rebuild(world):
     if is_rollback:
         vm.config["sda"] = vm.previous[1]
     else:
-        vm.config["sda"] = world.new_disk(vm.name, "sda", marks=world.templates[label], size=old.size)
+        vm.config["sda"] = world.new_disk(
+            vm.name, "sda", marks=world.templates[label], size=old.size, origin=old.origin
+        )
         world.discard([vm.previous[1]] if vm.previous and vm.previous[1] not in vm.disks else [], is_attached)
     vm.previous, vm.template = (vm.template, old) if options["keep_previous"] else None, label
     world.discard([] if vm.previous else [old])
