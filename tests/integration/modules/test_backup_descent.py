@@ -20,11 +20,12 @@ OTHER_COPY = "does not descend from its backups"
 PRUNING = {"mode": "full", "keep": {"last": 1}}
 # As a timer does if nothing is due.
 RECENT = {"if_older_than": "1d"}
+# GlusterFS shows the changes of another host after a second.
+CACHE_SECONDS = 1.5
 
 
 def other_host(vm):
-    """GlusterFS shows the changes of another host after a second."""
-    time.sleep(1.5)
+    time.sleep(CACHE_SECONDS)
     return replace(vm, host="h1" if vm.host == "h2" else "h2")
 
 
@@ -57,7 +58,7 @@ def test_old_copy_after_a_restore(local):
 
     (found,) = old.modules("h1", "kvm_backup_info", target=old.target, compare_vms=True)["vms"]
     assert (found["ids"], found["is_other_copy"]) == (ids, True)
-    assert restored.back_up(**PRUNING)["host"] == "h2"
+    assert restored.back_up(**PRUNING)["host"] == "h2.lab"
 
 
 def test_restore_from_a_copy_of_the_target(local):
@@ -68,7 +69,7 @@ def test_restore_from_a_copy_of_the_target(local):
     restored.do(state="restored", target=f"{local.directory}/copy")
     local.back_up()
 
-    assert other_host(local).back_up(**RECENT)["host"] == "h2"
+    assert other_host(local).back_up(**RECENT)["host"] == "h2.lab"
     assert OTHER_COPY in other_host(restored).error(**PRUNING)
 
 
@@ -95,7 +96,7 @@ def test_spare_copy_gives_way_to_the_running_vm(local):
 
     assert "are kept until it has run here" in spare.do(**PRUNING)["warnings"][0]
 
-    assert (first in other_host(spare).ids(), local.back_up(**RECENT)["host"]) == (True, "h1")
+    assert (first in other_host(spare).ids(), local.back_up(**RECENT)["host"]) == (True, "h1.lab")
     assert OTHER_COPY in other_host(local).error(**PRUNING)
 
 
@@ -202,10 +203,12 @@ def test_backup_that_a_stopped_vm_of_another_host_needs(shared):
     reader = reader_of(other_host(shared), image)
     # Its timer does this each hour.
     assert_success(reader.task(names=[]))
+    time.sleep(CACHE_SECONDS)
 
-    assert "it is used on host h2" in other_host(reader).do(**PRUNING)["warnings"][0]
+    assert "it is used on host h2" in shared.do(**PRUNING)["warnings"][0]
 
     reader.sh("rm", reader.path())
     reader.domain.undefine()
-    assert_success(other_host(shared).task(names=[]))
-    assert [other_host(reader).back_up(**PRUNING)["id"]] == shared.ids()
+    assert_success(reader.task(names=[]))
+    time.sleep(CACHE_SECONDS)
+    assert [shared.back_up(**PRUNING)["id"]] == shared.ids()

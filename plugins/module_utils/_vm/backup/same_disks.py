@@ -30,11 +30,11 @@ def own_layers(node: Any) -> list[Any]:
 
 
 def image_names(node: Any) -> list[str]:
-    """Return the file names that the images of a disk had before any restore, the topmost first."""
+    """Return the file names that the images of a disk have had. The first is the oldest of the topmost one."""
     originals, names = read_originals(node.getroottree().getroot()), []
     for source in map(source_of, own_layers(node)):
-        names += originals.get(stem_of(source), [os.path.basename(source)])
-    return names
+        names += [*originals.get(stem_of(source), ()), os.path.basename(source)]
+    return list(dict.fromkeys(names))
 
 
 def same_disks(saved: Any, present: Any) -> dict[str, Any]:
