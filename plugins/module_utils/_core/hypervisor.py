@@ -121,7 +121,7 @@ def lookup_or_none(lookup: Callable[[str], Any], name: str, not_found: int, atte
     return lookup_or_none(lookup, name, not_found, attempts - 1)
 
 
-# AnsibleModule.run_command or a replacement: takes a command as a list, returns the exit code, stdout, and stderr.
+# KvmModule.run_command or a replacement: takes a command as a list, returns the exit code, stdout, and stderr.
 Run = Callable[[list[str]], tuple[int, str, str]]
 
 

@@ -17,6 +17,7 @@ from .as_typed import as_typed
 from .deprecated import current_arguments
 from .errors import KvmError, ValidationError
 from .no_log import has_secret_documents, redacted, secret_values
+from .program_output import read_output
 from .text import escape_surrogates, printable
 
 Result = dict[str, Any]
@@ -67,6 +68,17 @@ class KvmModule(AnsibleModule):
         self.params = {} if self._error else redacted(self.argument_spec, params)
         super()._log_invocation()
         self.params = params
+
+    def run_command(self, args: list[str], environ_update: Mapping[str, str] | None = None) -> tuple[int, str, str]:
+        """Run a program, and return its exit code and its complete output. `~` and `$` in arguments are not special."""
+        output: list[str] = []
+        code, _out, _err = super().run_command(
+            args,
+            environ_update=environ_update,
+            expand_user_and_vars=False,
+            before_communicate_callback=lambda process: output.extend(read_output(process)),
+        )
+        return code, output[0], output[1]
 
     def fail_json(self, msg: str, **more: Any) -> None:
         """Fail without returning invalid arguments, because a misspelled option may contain a secret."""

@@ -30,7 +30,7 @@ def local_machine(module: AnsibleModule) -> Iterator[Hypervisor]:
         program = module.get_bin_path(command[0])
         if not program:
             return 127, "", "the program is not installed"
-        return module.run_command([program, *command[1:]], environ_update={"LC_ALL": "C"}, expand_user_and_vars=False)
+        return module.run_command([program, *command[1:]], environ_update={"LC_ALL": "C"})
 
     # QEMU must be able to enter new directories.
     umask = os.umask(0o022)

@@ -32,4 +32,8 @@ def days_left(host: Hypervisor, path: str) -> int | None:
     # Unlike time.strptime, this does not depend on the locale.
     from ssl import cert_time_to_seconds
 
-    return int((cert_time_to_seconds(output.strip().removeprefix("notAfter=")) - time.time()) // (24 * 3600))
+    try:
+        end = cert_time_to_seconds(output.strip().removeprefix("notAfter="))
+    except ValueError:
+        return None
+    return int((end - time.time()) // (24 * 3600))
