@@ -65,20 +65,22 @@ def changes_in(module: str, arguments: Mapping[str, Any], result: Mapping[str, A
     vms = {vm["name"]: vm for vm in result.get("vms") or ()}
     for entry in result.get("plan") or ():
         name = entry.get("name") or (result.get("vm") or {}).get("name", "")
-        if module not in _FOR_VMS:
-            subject, place = _KINDS.get(module, "").format(name), host
-        else:
-            subject, place = name, ""
+        subject, place = _subject(module, name, host)
         if name in errors:
-            yield Change(subject, place, _FAILED)
-        elif module == "_recover" and entry["summary"].startswith(("define", "complete")):
+            continue
+        if module == "_recover" and entry["summary"].startswith(("define", "complete")):
             yield Change(subject, place, f"{entry['summary']}, on {host}")
         elif module == "kvm_migrate" and arguments.get("destination"):
             yield Change(subject, place, _migration(vms.get(name, {}), host, arguments["destination"]))
         elif not entry["summary"].startswith(_BOOKKEEPING):
             yield Change(subject, place, entry["summary"] + (" at the next boot" if entry["when"] != "now" else ""))
-    yield from (Change(name, "", _FAILED) for name in errors if module in _FOR_VMS)
+    yield from (Change(*_subject(module, name, host), _FAILED) for name in errors)
     yield from _status_of_vms(result, host) if module == "kvm_fleet" else ()
+
+
+def _subject(module: str, name: str, host: str) -> tuple[str, str]:
+    """Return the `subject` and the `host` of a change."""
+    return (name, "") if module in _FOR_VMS else (_KINDS.get(module, "").format(name), host)
 
 
 def _status_of_vms(result: Mapping[str, Any], host: str) -> Iterator[Change]:

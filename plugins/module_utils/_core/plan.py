@@ -16,7 +16,7 @@ import time
 from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager, nullcontext
-from dataclasses import field
+from dataclasses import field, replace
 from itertools import groupby
 from typing import Any, Callable, Generic, TypeVar
 
@@ -99,6 +99,20 @@ class Change:
         """Apply the change to the hypervisor."""
         raise NotImplementedError
 
+    def as_applied(self, _host: Hypervisor) -> Change:
+        """Return what the result reports after `apply`. A change that can leave out a part without an error says so."""
+        return self
+
+
+@dataclass(frozen=True)
+class _NotApplied(Change):
+    """A change of a failed plan. What it would have deleted still exists."""
+
+    change: Change
+
+    def lines(self) -> list[PlanEntry]:
+        return [entry for entry in self.change.lines() if entry.after is not None]
+
 
 @dataclasses.dataclass
 class Plan:
@@ -124,10 +138,11 @@ class Plan:
 
     def apply(self, host: Hypervisor) -> None:
         """Apply all changes in order. Errors name the object and the change."""
-        for change in self.changes:
+        for index, change in enumerate(self.changes):
             with self._named_errors(), libvirt_errors(f"{self.object_name}: {change.summary}"):
                 change.apply(host)
-            self.done += 1
+                self.done += 1
+                self.changes[index] = change.as_applied(host)
 
     @contextmanager
     def _named_errors(self) -> Iterator[None]:
@@ -179,6 +194,14 @@ class Outcome:
     def changed(self) -> bool:
         """Return True if changes were applied, or would be in check mode. A failed plan may have applied some."""
         return isinstance(self.error, PartlyAppliedError) or bool(self.plan.done if self.error else self.plan.changes)
+
+    @property
+    def reported(self) -> Plan:
+        """Return the plan for the result, without the deletions that an error has prevented."""
+        if not self.error:
+            return self.plan
+        applied, others = self.plan.changes[: self.plan.done], self.plan.changes[self.plan.done :]
+        return replace(self.plan, changes=[*applied, *map(_NotApplied, others)])
 
 
 Spec = TypeVar("Spec")

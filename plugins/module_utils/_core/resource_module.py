@@ -70,12 +70,12 @@ def bulk_result(outcomes: Sequence[Outcome], key: str, diff: bool) -> Result:
     result: Result = {
         "changed": any(outcome.changed for outcome in outcomes),
         **list_result(key, [outcome.facts for outcome in outcomes if not outcome.error]),
-        "plan": [{"name": outcome.name, **line} for outcome in outcomes for line in outcome.plan.lines()],
+        "plan": [{"name": outcome.name, **line} for outcome in outcomes for line in outcome.reported.lines()],
         "restart_required": {o.name: o.plan.restart_required for o in outcomes if o.plan.restart_required},
         **_warnings(outcomes),
     }
     if diff:
-        result["diff"] = [outcome.plan.diff() for outcome in outcomes if outcome.changed]
+        result["diff"] = [outcome.reported.diff() for outcome in outcomes if outcome.changed]
     return {**result, **_errors(outcomes)}
 
 

@@ -13,6 +13,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.meta
 from tests.integration.support.disks import BARE
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.marks import PASSPHRASE, disk, marked
+from tests.integration.support.vms import plan
 
 __all__ = ["marked"]
 
@@ -437,3 +438,24 @@ def test_revert_keeps_the_administration(marked, external, state):
     facts = marked.ensure()["vm"]
     assert ({key: facts[key] for key in present}, facts["memory"]) == (present, "32MiB")
     assert (bool(facts.get("protected")), marked.live.xpath("string(//*[local-name()='owner'])")) == (False, "bob")
+
+
+def test_revert_only_reports_the_images_that_it_has_deleted(marked):
+    """While the VM runs, the plan cannot tell the lock of another program from that of the VM."""
+    marked.define(disk(marked.image("root")), disk(marked.image("data"), "vdb"), start=True)
+    marked.snapshot("s1")
+    opened, other = (marked.path(target).rpartition("/")[2] for target in ("vda", "vdb"))
+    reader = f"qemu-io -U -r -c 'sleep 600000' {marked.path()} >/dev/null 2>&1 </dev/null &"
+    is_open = f"ls -l /proc/$!/fd | grep -qF {opened}"
+    process = marked.sh("sh", "-c", f"{reader} until {is_open}; do sleep 0.1; done; echo $!").strip()
+    try:
+        result = marked.modules(marked.host, "kvm_snapshot", diff=True, vm=marked.name, name="s1", state="reverted")
+    finally:
+        marked.sh("sh", "-c", f"kill {process}; while ls /proc/{process}/fd/0; do sleep 0.1; done")
+
+    assert (opened in marked.files(), other in marked.files()) == (True, False)
+    assert plan(result)[1:] == [f"delete volume {marked.pool}/{other}"]
+    assert opened not in str(result["diff"])
+    assert f"kept {marked.pool}/{opened} unchanged: it is used by another program" in " ".join(result["warnings"])
+    marked.snapshot("s1")
+    assert opened not in marked.files()

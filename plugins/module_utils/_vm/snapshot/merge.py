@@ -9,6 +9,7 @@ written to the lower one.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from threading import Lock
 from typing import Any
 
@@ -21,7 +22,7 @@ from ..._core.wait import wait_for
 from ..._storage.usage.bitmaps import release_disks
 from ..._storage.usage.gate import committing, delete_volumes, rebase_merged, trash_volumes
 from ..._storage.usage.in_use import read_image_use
-from ..._storage.usage.state import Backing
+from ..._storage.usage.state import Backing, find_volume
 from ..._storage.usage.trash import VOLUME, Deletion
 from ..._xml.domain.devices.disk import source_of, target_of
 from ..._xml.xml import to_xml
@@ -74,14 +75,27 @@ class CleanUpImages(Change):
         while True:
             vm = _read(host, domain)
             images = vm.images()
-            steps = possible_steps(vm, images, read_image_use(host), vm.state.active)[0] if images.unneeded() else []
+            if not images.unneeded():
+                break
+            steps, reasons = possible_steps(vm, images, read_image_use(host), vm.state.active)
             if not steps:
+                self._warn(host, reasons)
                 break
             self._remove(host, vm, images, steps[0])
         CompleteChains(self.vm).apply(host)
         listed, left = journal.volumes_of(vm.state.record, journal.SNAPSHOT), images.unneeded()
         removed = [volume for volume in listed if volume not in left]
         update_journal(domain, left, removed, images.volume_refs(images.files))
+
+    def as_applied(self, host: Hypervisor) -> CleanUpImages:
+        with pool_lock(host):
+            done = [step for step in self.steps if find_volume(host, *step.image.split("/", 1)) is None]
+        return replace(self, steps=tuple(done))
+
+    def _warn(self, host: Hypervisor, reasons: list[str]) -> None:
+        """Explain why images stay that the plan has expected to remove."""
+        if self.as_applied(host) != self:
+            host.warnings += [f"{self.vm}: {reason} A later run of kvm_snapshot continues." for reason in reasons]
 
     def _remove(self, host: Hypervisor, vm: VmWithSnapshots, images: VmImages, step: Step) -> None:
         volume, volume_ref = images.volumes[step.image], images.volume_ref(step.image)

@@ -211,3 +211,18 @@ def test_documents_are_redacted_as_a_whole(
         run(module, {}, error)
     assert module_exit.value.result.get("invocation") == (None if arguments is None else {"module_args": arguments})
     assert module.no_log_values == no_log_values
+
+
+class FakeDeletion(FakeChange):
+    """The deletion of a volume."""
+
+    @property
+    def difference(self) -> tuple[str, Any, Any]:
+        return (f"volume {self.name}", "present", None)
+
+
+def test_failed_plan_only_reports_the_deletions_before_the_error() -> None:
+    plan = Plan("a", [FakeDeletion("first"), FakeDeletion("refused"), FakeDeletion("later")], done=1)
+    result = bulk_result([Outcome("a", plan, error=KvmError("refused is in use."))], "vms", diff=True)
+    assert [line["summary"] for line in result["plan"]] == ["first"]
+    assert result["diff"][0]["before"] == {"volume first": "present"}
