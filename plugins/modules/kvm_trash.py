@@ -19,6 +19,8 @@ description:
   - The trash keeps no cloud-init seeds and Ignition files, because they can contain secrets. A restored VM gets empty
     ones with the same instance ID.
   - The module never replaces a VM or a volume. It must run on the hypervisor.
+  - An entry stays in the trash while a VM or another image uses one of its files. Its removal gives a warning, and its
+    restore fails.
   - The module does not check whether another host has a VM with the same name. The playbook
     C(kvmops.datacenter.undelete) does.
 options:
@@ -35,6 +37,8 @@ options:
       - Names of VMs or volumes, templates as C(name:version), or IDs of entries.
       - With O(state=restored), a name selects its newest entry. If an object with this name exists, nothing is
         restored for it. An ID that is not in the trash is an error.
+      - With O(state=absent), a name fails if its entries may be those of several VMs, or were deleted by several hosts.
+        The error lists their IDs. The other names are still deleted.
       - With O(state=listed), the name of a VM also selects the images that it has discarded. The default is
         all entries.
     type: list
@@ -59,6 +63,13 @@ options:
     description: Return RV(usage). The playbook C(kvmops.datacenter.undelete) checks quotas with it.
     type: bool
     default: false
+  other_hosts:
+    description:
+      - Images on shared storage that other hosts use, by host. M(kvmops.datacenter.kvm_vm_info) returns the images of a
+        host as RV(ignore:images_in_use). Entries with one of these files are neither deleted nor restored.
+      - V(null) means that the images of a host are unknown. No entry with files on shared storage is deleted then.
+      - If not set, a stopped VM of another host is only known from its record on the shared storage.
+    type: dict
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
@@ -133,6 +144,10 @@ entries:
       description: UUID of a deleted VM.
       returned: for VMs
       type: str
+    replaced:
+      description: The VM exists on this host with its UUID and other disks, for example from a backup.
+      returned: with O(state=listed), if it is true
+      type: bool
     fleet:
       description: Fleet of a deleted VM.
       returned: if the VM had one
@@ -185,7 +200,7 @@ def main() -> None:
         result = bulk_result(outcomes, "entries", module._diff)
         if module.params["usage"]:
             result["usage"] = usage_of(host, outcomes if module.check_mode else ())
-        warnings = [*result.get("warnings", ()), *host.warnings]
+        warnings = [*result.get("warnings", ()), *dict.fromkeys(host.warnings)]
         report({**result, "hostname": host.connection.getHostname(), "warnings": warnings})
 
 

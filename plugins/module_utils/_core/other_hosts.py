@@ -43,7 +43,7 @@ _OPTIONS: dict[str, Any] = {
                 "Only pools of files have a trash, and only while they have at least 15 % of free space. The plan "
                 "names each deletion that cannot be undone."
             ),
-            "Each run removes the entries that have expired. This does not count as a change.",
+            "Each run removes the entries that have expired and are not in use. This does not count as a change.",
         ],
         "type": "int",
         "default": TRASH_DAYS,

@@ -115,10 +115,11 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_storage/usage/trash_changes.py:_write os.replace",
         "module_utils/_storage/usage/trash_changes.py:move_in os.rename",
         "module_utils/_storage/usage/trash_changes.py:move_out os.rename",
-        "module_utils/_storage/usage/trash_changes.py:remove_part shutil.rmtree",
+        "module_utils/_storage/usage/trash_changes.py:_remove_part shutil.rmtree",
     },
     "a file that is opened only to lock it, or to test its permissions": {
         "module_utils/_storage/usage/file_modes.py:_is_denied open",
+        "module_utils/_storage/usage/gate_lock.py:image_lock open",
         "module_utils/_storage/usage/image_locks.py:_refuses_lock open",
     },
     "an archive or XML in memory": {

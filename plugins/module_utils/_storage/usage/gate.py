@@ -22,10 +22,10 @@ from typing import Any
 from ..._core.errors import KvmError
 from ..._core.hypervisor import NO_STORAGE_VOL, OPERATION_INVALID, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt
-from ..._core.locks import lock_file
 from ..._core.wait import wait_for
 from ..._xml.xml import parse_xml
 from .formats import TEMPLATE_IMAGE
+from .gate_lock import image_lock
 from .identity import path_of
 from .image_locks import held_image
 from .in_use import ImageUse, Use, read_image_use
@@ -35,35 +35,13 @@ from .new_volumes import upload
 from .state import Backing, find_volume
 from .trash import Deletion, Part, warn_without_trash, why_no_trash
 from .trash_changes import move_in, move_out, write_record
+from .trash_use import require_movable
 
-_LOCK_SECONDS = 600
 _BUILD_SECONDS = 600
 
 
 class ImageInUse(KvmError):
     """An image cannot be deleted or changed, because it is or may be in use."""
-
-
-@contextmanager
-def _image_lock(mode: int) -> Iterator[None]:
-    """Prevent other runs on this machine, and other threads, from deleting images during the block (flock(2)).
-
-    LOCK_EX also prevents them from attaching images, for which they take LOCK_SH.
-    """
-    file = os.open(f"{lock_file()}.images", os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
-    try:
-        wait_for(lambda: _lock(file, mode), _LOCK_SECONDS, "Another run did not finish deleting images", interval=0.02)
-        yield
-    finally:
-        os.close(file)
-
-
-def _lock(file: int, mode: int) -> bool:
-    try:
-        fcntl.flock(file, mode | fcntl.LOCK_NB)
-    except BlockingIOError:
-        return False
-    return True
 
 
 @contextmanager
@@ -87,7 +65,7 @@ def unused(
     block.
     """
     with ExitStack() as lock, ExitStack() as images:
-        lock.enter_context(_image_lock(fcntl.LOCK_EX))
+        lock.enter_context(image_lock(fcntl.LOCK_EX))
         use = read_image_use(host)
         for path in paths:
             is_released = use.is_released(path, vm) or (replacing and not use.has_data_of(path, vm))
@@ -114,7 +92,7 @@ def committing(host: Hypervisor, vm: str, top: str, base: str, is_disk: bool = F
 
     `is_disk` is set if libvirt has not recorded `top`, so that `base` is the disk that the guest wrote to.
     """
-    with _image_lock(fcntl.LOCK_EX):
+    with image_lock(fcntl.LOCK_EX):
         use = read_image_use(host)
         if use.identities.of(base).endswith(TEMPLATE_IMAGE):
             raise ImageInUse(f"{base} was not changed: it is the image of a template.")
@@ -130,7 +108,7 @@ def rebase_merged(host: Hypervisor, path: str, backing: Backing) -> None:
 @contextmanager
 def attaching(host: Hypervisor, vm: str) -> Iterator[None]:
     """Run a block that attaches the planned images to a VM. Raise KvmError if one of them was deleted meanwhile."""
-    with _image_lock(fcntl.LOCK_SH):
+    with image_lock(fcntl.LOCK_SH):
         images = [path for path, vms in host.claims.items() if vm in vms and host.is_local and path.startswith("/")]
         for path in images:
             if not os.path.lexists(path):
@@ -192,10 +170,12 @@ def _has_trash(host: Hypervisor, pool: str) -> bool:
     return not reason
 
 
-def restore_volume(part: Part, name: str) -> None:
-    """Move a volume from the trash back to its pool. Raise KvmError if another volume has its name."""
-    with _image_lock(fcntl.LOCK_EX):
-        move_out(part, name)
+def restore_volumes(host: Hypervisor, volumes: Sequence[tuple[Part, str]]) -> None:
+    """Move volumes from the trash back to their pools. Raise KvmError if one is in use there, or its name is taken."""
+    with image_lock(fcntl.LOCK_EX):
+        require_movable(read_image_use(host), volumes)
+        for part, name in volumes:
+            move_out(part, name)
 
 
 def delete_volumes(
@@ -273,7 +253,7 @@ def undefine_domain(host: Hypervisor, domain: Any, keep_tpm: bool = False, keep_
     if not has_firmware:
         domain.undefineFlags(flags)
         return
-    with _image_lock(fcntl.LOCK_EX):
+    with image_lock(fcntl.LOCK_EX):
         use = read_image_use(host)
         # The XML has the file in the form in which it was defined.
         variables = tree.find("os/nvram")

@@ -28,6 +28,7 @@ from .image_locks import is_open_elsewhere
 from .named_images import Location, NamedDisk, NamedImages, named_images
 from .pool_files import PoolFiles, read_pools
 from .state import described_volume
+from .trash import TRASH
 
 OPEN_ELSEWHERE = "another program that has it open, such as a VM on another host"
 
@@ -99,7 +100,9 @@ class ImageUse:
         users = {user for user, above in self._users.get(image, {}).items() if not above <= through}
         claims = (vms for claimed, vms in self._host.claims.items() if self.identities.of(claimed) == image)
         recorded = self._recorded.get(image, set()).union(*claims) - {owner}
-        return users.union(recorded, self._by_file_name.get(os.path.basename(path), ()))
+        # A file name alone stands for an image in its pool, not for one in the trash.
+        by_name = () if owner == TRASH else self._by_file_name.get(os.path.basename(path), ())
+        return users.union(recorded, by_name)
 
     def use_of(self, path: str, vm: str = "", without: Collection[str] = (), top: str = "") -> Use:
         """Return the users of an image, except for the VMs and the volumes ("pool/name") in `without`.

@@ -10,12 +10,13 @@ import os
 import shutil
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from typing import Any
 
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
+from .gate_lock import trash_lock
 from .state import try_refresh
 from .trash import (
     DAY,
@@ -28,7 +29,6 @@ from .trash import (
     Deletion,
     Part,
     directory_of,
-    free_without_trash,
     parts_beside,
     pool_directories,
     read_part,
@@ -36,6 +36,7 @@ from .trash import (
     space_of,
     stamp,
 )
+from .trash_use import TrashUse
 
 
 @contextmanager
@@ -128,7 +129,23 @@ def move_out(part: Part, volume: str) -> None:
         os.rename(part.path_of(volume), path)
 
 
-def remove_part(part: Part) -> None:
+def remove_parts(host: Hypervisor, parts: Sequence[Part]) -> None:
+    """Delete parts with their files. Raise KvmError instead if an entry is or may be in use."""
+    with trash_lock():
+        use = TrashUse(host)
+        for reason in filter(None, (use.why_kept(part.id) for part in parts)):
+            raise KvmError(reason)
+        for part in parts:
+            _remove_part(part)
+
+
+def forget_part(part: Part) -> None:
+    """Delete a part after its volumes were restored. It stays if it still has one."""
+    if not part.volumes():
+        _remove_part(part)
+
+
+def _remove_part(part: Part) -> None:
     """Delete a part with its files. The record goes last, so that the next run completes an interrupted removal."""
     with _errors(f"Entry {part.id} was not removed from the trash of pool '{part.pool}'", "run the task again"):
         for directory in (os.path.join(part.directory, VOLUMES), part.directory):
@@ -140,37 +157,60 @@ def remove_part(part: Part) -> None:
 
 
 def make_room(host: Hypervisor, pool: str, need: int = 0, dry_run: bool = False) -> None:
-    """Remove the oldest entries until a pool has its reserve, and `need` bytes if that is possible at all."""
+    """Remove the oldest unused entries until a pool has its reserve, and `need` bytes if that is possible at all."""
     found = host.pool(pool) if host.is_local else None
     directory = "" if found is None else directory_of(host, found)
     if not (directory and os.path.isdir(directory)):
         return
     free, reserve = space_of(directory)
-    if free >= max(reserve, need):
+    if free >= max(reserve, need) or not parts_beside(host, directory):
         return
-    need = need if need <= (free_without_trash(host, directory) or free) else 0
+    with nullcontext() if dry_run else trash_lock():
+        for part in _parts_to_give_up(host, TrashUse(host, for_plan=dry_run), directory, need):
+            if not dry_run:
+                _remove_part(part)
+                # libvirt reports the free space as of the last refresh.
+                with suppress(libvirt.libvirtError):
+                    try_refresh(found)
+
+
+def _parts_to_give_up(host: Hypervisor, use: TrashUse, directory: str, need: int) -> Iterator[Part]:
+    """Yield the parts that `make_room` removes. Add a warning for each, and for older ones that must stay."""
+    parts = parts_beside(host, directory)
+    free, reserve = space_of(directory)
+    removable = sum(sum(part.volumes().values()) for part in parts if not use.why_kept(part.id))
+    if need > free + removable:
+        host.warnings += filter(None, (use.why_kept(part.id) for part in parts))
+        need = 0
     reason = "a new volume needs the room" if need > reserve else f"less than {MIN_FREE_PERCENT} % are free"
-    for part in parts_beside(host, directory):
+    for part in parts:
         if free >= max(need, reserve):
             break
+        if use.keeps(part.id):
+            continue
         # Some file systems report the new free space with a delay.
         free += sum(part.volumes().values())
         what = f"{part.record['kind']} {part.record['name']}"
         host.warnings.append(f"The trash of pool '{part.pool}' gives up {what} early, because {reason}.")
-        if not dry_run:
-            remove_part(part)
-            # libvirt reports the free space as of the last refresh.
-            with suppress(libvirt.libvirtError):
-                try_refresh(found)
+        yield part
 
 
 def tidy(host: Hypervisor, dry_run: bool = False) -> None:
-    """Remove expired entries, and the oldest ones of pools that are almost full."""
+    """Remove expired entries, and the oldest ones of pools that are almost full. Entries in use stay."""
     parts = read_parts(pool_directories(host))
-    for part in () if dry_run else filter(_has_expired, parts):
-        remove_part(part)
+    remove_expired(host, parts, dry_run)
     for pool in dict.fromkeys(part.pool for part in parts):
         make_room(host, pool, dry_run=dry_run)
+
+
+def remove_expired(host: Hypervisor, parts: Sequence[Part], dry_run: bool) -> None:
+    """Remove those of the parts that have expired. Add a warning for each that must stay."""
+    expired = list(filter(_has_expired, parts))
+    with trash_lock() if expired and not dry_run else nullcontext():
+        use = TrashUse(host, for_plan=dry_run)
+        for part in expired:
+            if not use.keeps(part.id) and not dry_run:
+                _remove_part(part)
 
 
 def _has_expired(part: Part) -> bool:

@@ -13,10 +13,10 @@ from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, PlanEntry
 from ..._core.units import KIB, format_size
-from ..._storage.usage.gate import attaching, restore_volume
+from ..._storage.usage.gate import attaching, restore_volumes
 from ..._storage.usage.state import refresh
 from ..._storage.usage.trash import Part
-from ..._storage.usage.trash_changes import remove_part
+from ..._storage.usage.trash_changes import forget_part, remove_parts
 from ..._xml.xml import to_xml
 from ..lifecycle.definition import Definition
 from ..lifecycle.migrated import forget_migrated
@@ -40,8 +40,7 @@ class RestoreVolumes(Change):
         ]
 
     def apply(self, host: Hypervisor) -> None:
-        for part, name in self.volumes:
-            restore_volume(part, name)
+        restore_volumes(host, self.volumes)
         for pool in dict.fromkeys(part.pool for part, _name in self.volumes):
             refresh(host.require_active_pool(pool))
 
@@ -86,8 +85,8 @@ class ForgetEntries(Change):
     difference = ("trash", "listed", None)
 
     def apply(self, _host: Hypervisor) -> None:
-        for part in (part for entry in self.entries for part in entry.parts if not part.volumes()):
-            remove_part(part)
+        for part in (part for entry in self.entries for part in entry.parts):
+            forget_part(part)
 
 
 @dataclass(frozen=True)
@@ -100,12 +99,12 @@ class RemoveParts(Change):
     @property
     def summary(self) -> str:
         size = sum(size for part, _name, size in self.entry.volumes if part in self.parts)
-        return f"delete {self.entry.kind} {self.entry.name} from the trash ({format_size(size // KIB * KIB)})"
+        details = ", ".join([format_size(size // KIB * KIB), *self.entry.origin()])
+        return f"delete {self.entry.kind} {self.entry.name} from the trash ({details})"
 
     @property
     def difference(self) -> tuple[str, Any, Any]:
         return "trash", "listed", None
 
-    def apply(self, _host: Hypervisor) -> None:
-        for part in self.parts:
-            remove_part(part)
+    def apply(self, host: Hypervisor) -> None:
+        remove_parts(host, self.parts)

@@ -15,9 +15,11 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from ..._core.plan import Change, Plan
 from ..._storage.usage.identity import path_of
+from ..._storage.usage.in_use import image_use
 from ..._storage.usage.named_images import named_images
 from ..._storage.usage.trash import VM, is_writable
-from ..._xml.domain.devices.disk import source_of, written_disks
+from ..._storage.usage.trash_use import require_movable
+from ..._xml.domain.devices.disk import written_disks
 from ..._xml.domain.devices.interface import mac_of
 from ..._xml.domain.metadata import edit_metadata, read_metadata
 from ..lifecycle import journal
@@ -59,6 +61,7 @@ def plan_restore(host: Hypervisor, entries: Sequence[Entry], entry: Entry, force
         )
     plan.warnings += [f"{problem}." for problem in problems]
     volumes = files.volumes()
+    require_movable(image_use(host), volumes)
     plan.changes += [*([RestoreVolumes(volumes)] if volumes else []), *define, ForgetEntries(files.emptied)]
     return plan
 
@@ -83,14 +86,32 @@ def is_name_taken(host: Hypervisor, entry: Entry) -> bool:
     domain = host.domain(entry.name)
     if domain is None or _is_being_deleted(domain, entry):
         return False
-    return any(taken) or domain.UUIDString() != entry.record["labels"].get("uuid") or _is_from_backup(domain, entry)
+    return any(taken) or domain.UUIDString() != entry.record["labels"].get("uuid") or _has_other_disks(host, entry)
 
 
-def _is_from_backup(domain: Any, entry: Entry) -> bool:
-    """Return whether a deleted VM has since been restored from a backup, with other volumes than those of its entry."""
-    config, names = config_of(domain), {name for _part, name, _size in entry.volumes}
-    own = {os.path.basename(source_of(disk)) for disk in config.iterfind("devices/disk")}
-    return bool(read_metadata(config).get("restored_from") and names and names.isdisjoint(own))
+def is_replaced(host: Hypervisor, entry: Entry) -> bool:
+    """Return whether a deleted VM exists again with its UUID, but with other disks, such as those of a backup."""
+    domain = host.domain(entry.name) if entry.kind == VM else None
+    if domain is None or domain.UUIDString() != entry.record["labels"].get("uuid"):
+        return False
+    try:
+        return is_name_taken(host, entry)
+    except ValidationError:
+        # A restore explains why the definition cannot be used.
+        return False
+
+
+def _has_other_disks(host: Hypervisor, entry: Entry) -> bool:
+    """Return whether the VM with the name of an entry has none of its images. After an interrupted restore, it has."""
+    paths = [os.path.join(part.pool_directory, name) for part, name, _size in entry.volumes]
+    definition = None if paths else entry.definition()
+    if definition is not None:
+        paths = [path for path in (path_of(host, disk) for disk in written_disks(definition.config)) if path]
+    use = image_use(host)
+    # The metadata in a backup can name volumes that the restored VM does not have.
+    if read_metadata(config_of(host.domain(entry.name))).get("restored_from"):
+        return bool(paths) and not any(use.has_data_of(path, entry.name) for path in paths)
+    return bool(paths) and not any(entry.name in use.known_users(path) for path in paths)
 
 
 def _is_being_deleted(domain: Any, entry: Entry) -> bool:

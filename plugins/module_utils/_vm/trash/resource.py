@@ -8,19 +8,21 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..._core.errors import NotFoundError, ValidationError
+from ..._core.errors import KvmError, NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
+from ..._core.other_hosts import OtherHosts, deletion_options
 from ..._core.plan import Outcome, Plan, Resource, converge
 from ..._ha.vms.records import keep_records
 from ..._storage.usage.state import active_pools, find_volume
 from ..._storage.usage.trash import VM, VOLUME, Part
-from ..._storage.usage.trash_changes import tidy
+from ..._storage.usage.trash_changes import remove_expired, tidy
+from ..._storage.usage.trash_use import TrashUse
 from ..._template.library.library import all_templates
 from ..._xml.xml import to_xml
 from ..lifecycle.changes import DefineVm
 from .changes import RemoveParts, RestoreVm, RestoreVolumes
-from .plan import is_name_taken, plan_restore
+from .plan import is_name_taken, is_replaced, plan_restore
 from .state import Entry, read_entries
 
 LISTED, RESTORED, ABSENT = "listed", "restored", "absent"
@@ -35,6 +37,7 @@ def trash_options() -> dict[str, Any]:
         "pool": {"type": "str"},
         "force": {"type": "bool", "default": False},
         "usage": {"type": "bool", "default": False},
+        **deletion_options("other_hosts"),
     }
 
 
@@ -42,29 +45,37 @@ def converge_trash(host: Hypervisor, params: Mapping[str, Any], dry_run: bool) -
     """Return an outcome for each selected entry. Raise ValidationError if the options are invalid."""
     state, names, pool = params["state"], params["names"], params["pool"]
     _check_options(host, params)
+    host.other_hosts = OtherHosts.from_params(params)
     entries = read_entries(host)
     in_pool = [entry for entry in entries if _parts(entry, pool)]
+    refused = _ambiguous_names(in_pool, names or ()) if state == ABSENT else {}
     if state == RESTORED:
         selected = _to_restore(host, in_pool, names)
     else:
-        selected = [entry for entry in in_pool if names is None or _matches(entry, names, state == LISTED)]
+        accepted = [name for name in names or () if name not in refused]
+        selected = [entry for entry in in_pool if names is None or _matches(entry, accepted, state == LISTED)]
+    use = TrashUse(host, for_plan=True)
 
     def plan(_host: Hypervisor, entry: Entry) -> Plan:
         if state == RESTORED:
             return plan_restore(host, entries, entry, params["force"])
-        return Plan(entry.name, [RemoveParts(entry, _parts(entry, pool))] if state == ABSENT else [])
+        is_removed = state == ABSENT and not use.keeps(entry.id)
+        return Plan(entry.name, [RemoveParts(entry, _parts(entry, pool))] if is_removed else [])
 
-    resource: Resource[Entry] = Resource(
-        lambda entry: f"{entry.name} ({entry.id})", plan, lambda _host, entry: entry.facts()
-    )
+    def facts(_host: Hypervisor, entry: Entry) -> dict[str, Any]:
+        return {**entry.facts(), **({"replaced": True} if state == LISTED and is_replaced(host, entry) else {})}
+
+    resource: Resource[Entry] = Resource(lambda entry: f"{entry.name} ({entry.id})", plan, facts)
     vms = [entry.name for entry in selected if entry.kind == VM and state != LISTED]
     with lock_vms(host, vms, dry_run):
         outcomes = converge(host, resource, selected, dry_run)
         if vms and not dry_run:
             keep_records(host, vms)
-    if state == ABSENT and not dry_run:
+    if state == ABSENT and dry_run:
+        remove_expired(host, [part for entry in entries for part in entry.parts], dry_run)
+    elif state == ABSENT:
         tidy(host)
-    return outcomes
+    return [*outcomes, *(Outcome(name, Plan(name), error=error) for name, error in refused.items())]
 
 
 def usage_of(host: Hypervisor, pending: Sequence[Outcome]) -> list[dict[str, Any]]:
@@ -101,6 +112,28 @@ def _parts(entry: Entry, pool: str | None) -> list[Part]:
 def _matches(entry: Entry, names: Sequence[str], by_owner: bool = False) -> bool:
     volumes = [name for _part, name, _size in entry.volumes] if entry.kind == VOLUME else []
     return not {entry.id, entry.name, *volumes, entry.record["vm"] if by_owner else None}.isdisjoint(names)
+
+
+def _ambiguous_names(entries: Sequence[Entry], names: Sequence[str]) -> dict[str, KvmError]:
+    """Return an error for each name that may select the entries of more than one VM, template, or volume.
+
+    Hosts that share a trash can belong to different clusters. An entry without volumes is only an old definition.
+    """
+    errors = {}
+    for name in names:
+        found = [entry for entry in entries if _matches(entry, [name])]
+        hosts = {entry.record.get("host") for entry in found if entry.volumes}
+        if len(set(map(_identity, found))) > 1 or len(hosts) > 1:
+            candidates = ", ".join(f"{entry.id} ({', '.join([entry.kind, *entry.origin()])})" for entry in found)
+            errors[name] = KvmError(
+                f"'{name}' is ambiguous, and nothing was deleted for it; select entries by their IDs: {candidates}."
+            )
+    return errors
+
+
+def _identity(entry: Entry) -> tuple[str, str]:
+    """Return a key that entries only share if they are of one object. Volumes of VMs do not record the UUID."""
+    return entry.kind, entry.record["labels"].get("uuid") or (entry.id if entry.record["vm"] else "")
 
 
 def _to_restore(host: Hypervisor, entries: Sequence[Entry], names: Sequence[str]) -> list[Entry]:

@@ -50,6 +50,12 @@ class Entry:
         """Return the beginning of a message about the entry."""
         return f"{'VM' if self.kind == 'vm' else self.kind.capitalize()} '{self.name}'"
 
+    def origin(self) -> list[str]:
+        """Return what tells the entry from others with its name."""
+        record = self.record
+        uuid = [f"UUID {record['labels']['uuid']}"] if "uuid" in record["labels"] else []
+        return [*uuid, f"deleted {_time(record['deleted'])} on {record['host']}"] if "host" in record else []
+
     def missing_pools(self) -> list[str]:
         """Return the pools whose part was not found."""
         return sorted(

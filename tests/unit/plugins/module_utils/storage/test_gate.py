@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import WaitTimeoutError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage import gate, new_volumes
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage import gate, gate_lock, new_volumes
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.gate import ImageInUse
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeImageUse, FakeLibvirtObject, FakeStream, failure
@@ -52,7 +52,7 @@ def pool() -> Pool:
 @pytest.fixture
 def host(pool: Pool, image_use: FakeImageUse, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Hypervisor:
     """Return a host with a lock file of its own."""
-    monkeypatch.setattr(gate, "lock_file", lambda: str(tmp_path / "lock"))
+    monkeypatch.setattr(gate_lock, "lock_file", lambda: str(tmp_path / "lock"))
     connection = FakeLibvirtObject(
         storagePoolLookupByName=pool, newStream=lambda _flags: FakeStream(), getURI="qemu:///system"
     )
@@ -133,7 +133,7 @@ def test_use_is_checked_again_after_waiting(host: Hypervisor, pool: Pool, image_
 def test_lock_excludes_attaching_and_destroying(
     host: Hypervisor, image_use: FakeImageUse, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(gate, "_LOCK_SECONDS", 0)
+    monkeypatch.setattr(gate_lock, "_LOCK_SECONDS", 0)
     destroying, attaching = partial(gate.unused, host, []), partial(gate.attaching, host, "web01")
     for first, second in ((destroying, attaching), (attaching, destroying), (destroying, destroying)):
         with first(), pytest.raises(WaitTimeoutError, match="Another run did not finish deleting images"), second():
