@@ -5,6 +5,7 @@
     state: restored
     force: "{{ kvm_undelete_force | default(false) }}"
     usage: true
+    other_hosts: "{{ __kvm_plan.hosts[inventory_hostname].other_hosts or omit }}"
     uri: "{{ kvm_uri | default(omit) }}"
   check_mode: true
   vars:

@@ -9,11 +9,14 @@ import shlex
 from contextlib import ExitStack
 
 import pytest
+import yaml
 
-from tests.integration.playbooks.running import play
+from tests.integration.playbooks.running import INVENTORY as LAB_INVENTORY
+from tests.integration.playbooks.running import play, run_playbook
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
-from tests.integration.support.marks import MarkedVm, memory_pool
+from tests.integration.support.lab import TRASH
+from tests.integration.support.marks import MarkedVm, disk, memory_pool
 from tools.pages import commands
 
 LIST, RESTORE = map(
@@ -78,3 +81,31 @@ def test_purged_fleet_is_back_after_one_run(vms, lab, run_module):
     assert (again.code, again.changed) == (0, dict.fromkeys(lab.hosts, 0))
     assert play("provision", INVENTORY).code == 0
     assert [(vm.domain.isActive(), vm.read()) for vm in vms] == [(1, 1), (1, 2), (1, 3)]
+
+
+def test_vms_of_other_clusters_and_files_in_use_stay_in_the_trash(vms, lab, tmp_path):
+    first, second, third = vms
+    inventory = yaml.safe_load(LAB_INVENTORY.read_text())
+    inventory["east"] = {"hosts": {"h1": None, "h3": None}, "vars": {"kvm_cluster": "east"}}
+    inventory["west"] = {"hosts": {"h2": None}, "vars": {"kvm_cluster": "west"}}
+    (tmp_path / "hosts.yml").write_text(yaml.safe_dump(inventory))
+
+    def undelete():
+        variables = {"kvm_select": f"{PREFIX}web*"}
+        return run_playbook("kvmops.datacenter.undelete", variables, "--limit=east", inventory=tmp_path / "hosts.yml")
+
+    first.delete()
+    second.delete()
+    own, foreign = first.trash()
+    user = third.other("-user")
+    user.define(disk(f"{PATH}/{TRASH}/{own['id']}/volumes/{own['volumes'][0].partition('/')[2]}"))
+    assert "is used by host h3" in undelete().failures()[0]
+
+    user.domain.undefine()
+    restored = undelete()
+
+    output = " ".join(restored.output.split())
+    assert restored.code == 0, restored.output
+    assert f"cluster east, UUID {own['uuid']}" in output
+    assert f"is of cluster west, and is not restored. To restore it, set kvm_select={foreign['id']}" in output
+    assert first.trash() == [foreign]

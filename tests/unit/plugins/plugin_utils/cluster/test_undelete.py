@@ -81,3 +81,50 @@ def test_old_definition_of_a_vm_is_not_restored():
     assert choose_entries(hosts([*TRASH, stale]), "web01")["restore"]["h1"] == ["2"]
     running = hosts([stale], [{"name": "web01", "uuid": "uuid2"}])
     assert choose_entries(running, "web01")["restore"] == {"h1": [], "h2": []}
+
+
+def two_clusters(entries, names=("h1", "h2")):
+    """h1 is in the cluster a, and h2 in the cluster b."""
+    return {
+        name: {**host, "cluster": "a" if name == "h1" else "b"} for name, host in hosts(entries, names=names).items()
+    }
+
+
+def test_plan_shows_the_cluster_and_the_uuid():
+    plan = choose_entries(two_clusters([entry(1, "db"), entry(2, "db", "h2")]), "db")
+    assert plan["restore"] == {"h1": ["1"], "h2": ["2"]}
+    assert "cluster b, UUID uuid2" in plan["lines"][1]
+
+
+def test_name_does_not_select_the_vm_of_a_cluster_outside_of_the_run():
+    cluster = two_clusters([entry(1, "db"), entry(2, "db", "h2")], names=["h1"])
+    plan = choose_entries(cluster, "db", {"h2": "b"})
+    assert plan["restore"] == {"h1": ["1"]}
+    assert "kvm_select=2" in plan["lines"][0]
+    assert choose_entries(cluster, "2", {"h2": "b"})["restore"] == {"h1": ["2"]}
+
+
+def test_vm_of_a_silent_host_stays_in_its_cluster():
+    cluster = two_clusters([entry(1, "db", "h3")])
+    assert choose_entries(cluster, "db", {"h3": "b", "h4": "a"})["restore"] == {"h1": [], "h2": ["1"]}
+
+
+def test_vm_of_an_unknown_cluster_needs_its_id_and_stops_no_other():
+    plan = choose_entries(two_clusters([entry(1, "db", "gone"), entry(2, "web")]), "db,web")
+    assert plan["restore"] == {"h1": ["2"], "h2": []}
+    assert "UUID uuid1" in plan["lines"][0]
+
+
+def test_vm_that_exists_under_another_name_is_not_restored_twice():
+    plan = choose_entries(hosts([entry(1, "db")], [{"name": "archive", "uuid": "uuid1"}]), "db")
+    assert plan["restore"] == {"h1": [], "h2": []}
+    assert "exists on h2 as archive" in plan["lines"][0]
+
+
+@pytest.mark.parametrize("seen", [[entry(1, "db", replaced=True)], []], ids=["shared pool", "pool of h1"])
+def test_vm_from_a_backup_is_reported_and_stops_no_other(seen):
+    cluster = hosts([entry(1, "db"), entry(2, "web")], [{"name": "db", "uuid": "uuid1"}])
+    cluster["h2"]["trash"]["entries"] = seen
+    plan = choose_entries(cluster, "db,web")
+    assert plan["restore"] == {"h1": ["2"], "h2": []}
+    assert "set kvm_select=1" in plan["lines"][0]
