@@ -7,8 +7,10 @@
   vars:
     __kvm_summary: true
   tasks:
+    # Must be first, and outside of any block: the variables of a refused job must not reach a connection.
     - name: Check the control node
       kvmops.datacenter._begin:
+        job_template: network
       run_once: true
       tags: [always]
 

@@ -7,8 +7,10 @@
   # All control nodes must lock the hosts in the same order.
   order: sorted
   tasks:
+    # Must be first, and outside of any block: the variables of a refused job must not reach a connection.
     - name: Check the control node
       kvmops.datacenter._begin:
+        job_template: self_service
       run_once: true
       tags: [always]
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible import context
 from ansible.plugins.action import ActionBase
 
 OLDEST = (2, 18)
@@ -34,7 +35,14 @@ class ActionModule(ActionBase):
         from ..plugin_utils._play.bmcs import hosts_with_bmc
         from ..plugin_utils._play.hosts import Play, planner_module
         from ..plugin_utils._play.results import failure
+        from ..plugin_utils._self_service.launch import check_launch
 
+        if "job_template" in self._task.args:
+            extra_vars = self._task.get_variable_manager().extra_vars
+            try:
+                check_launch(self._task.args["job_template"], extra_vars, context.CLIARGS.get("subset"))
+            except KvmError as error:
+                return failure(error)
         _summary.begin()
         play = Play(self._task, self._templar, task_vars)
         survey.begin(dict(hosts_with_bmc(play)))

@@ -13,6 +13,11 @@ description:
   - Only the roles and playbooks of this collection use this. It can change in any release.
   - Checks the version of ansible-core, and starts an empty summary.
 options:
+  job_template:
+    description:
+      - Name of the playbook, if users below the administrators can launch it in AWX.
+      - The task then fails in a job that was neither launched by hand, nor relaunched whole.
+    type: str
   planners:
     description: Files of C(plugin_utils/_cluster). The variables of their roles are checked for all hosts.
     type: list

@@ -11,13 +11,12 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any, NamedTuple
 
+from .launch import LAUNCHES
 from .request import Refusal, fields_of
 
 # Environment variables that the command kvm-request sets: its arguments as JSON, and a file for the answer.
 WORDS, ANSWER = "KVMOPS_REQUEST", "KVMOPS_ANSWER"
 PREFIX = "kvm_request_"
-# A workflow passes any variable to its jobs, and schedules and webhooks have no user.
-_LAUNCHES = ("manual", "relaunch")
 
 
 class Sender(NamedTuple):
@@ -34,7 +33,7 @@ def sender_of(environment: Mapping[str, str], extra_vars: Mapping[str, Any]) -> 
     """
     if environment.get("JOB_ID") and environment["JOB_ID"] == str(extra_vars.get("awx_job_id")):
         user = extra_vars.get("awx_user_name")
-        if extra_vars.get("awx_job_launch_type") not in _LAUNCHES or not (user and isinstance(user, str)):
+        if extra_vars.get("awx_job_launch_type") not in LAUNCHES or not (user and isinstance(user, str)):
             raise Refusal("request: it comes from a workflow, a schedule, or a webhook; launch the job yourself.")
         return Sender(str(user), f"AWX job {environment['JOB_ID']}")
     with suppress(KeyError, ValueError):

@@ -237,7 +237,8 @@ def test_check_mode_changes_nothing(lab, launch):
 
 def test_variable_is_no_identity(monkeypatch):
     monkeypatch.delenv("SUDO_UID", raising=False)
-    run = play("self_service", {**VARIABLES, "awx_user_name": "t-ann", "awx_job_id": 7, "kvm_request_action": "list"})
+    job = {"awx_job_id": 7, "awx_job_launch_type": "manual", "awx_user_name": "t-ann"}
+    run = play("self_service", {**VARIABLES, **job, "kvm_request_action": "list"})
     assert run.code != 0
     assert "neither sudo nor AWX names its user" in " ".join(run.output.split())
 
