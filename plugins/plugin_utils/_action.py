@@ -5,12 +5,14 @@
 
 from __future__ import annotations
 
+import json
 from typing import Any
 
 from ansible.plugins.action import ActionBase
 
+from ..module_utils._core.check_mode import CREATED
 from ..module_utils._core.plan import WITH_VALUES
-from . import _summary
+from . import _created, _summary
 from ._drift import record
 from ._typed_text import TypedText
 
@@ -29,7 +31,7 @@ class ModuleAction(ActionBase):
         super().run(tmp, task_vars)
         if record.ENABLED in (task_vars or {}):
             return self._compare(self._short_name(), task_vars)
-        result = self.execute(task_vars)
+        result = self._execute_in_run(task_vars)
         if (task_vars or {}).get(_summary.ENABLED) and not self.is_preview:
             host = task_vars["inventory_hostname"]
             _summary.record(_summary.changes_in(self._short_name(), self._task.args, result, host))
@@ -45,7 +47,7 @@ class ModuleAction(ActionBase):
 
         def run(arguments: Result) -> Result:
             self._task.args = arguments
-            return self.execute(task_vars)
+            return self._execute_in_run(task_vars)
 
         self._task.check_mode = True
         if self.is_preview:
@@ -57,6 +59,19 @@ class ModuleAction(ActionBase):
         record.record(findings_in(module, self._task.args, result, task_vars["inventory_hostname"]))
         # The values of the plan can be whole files.
         return {**result, "changed": False, "plan": []}
+
+    def _execute_in_run(self, task_vars: Any) -> Result:
+        """Run the module. In check mode, tell it what earlier tasks would create, if all of that is known.
+
+        A preview precedes the tasks of its own role, so it may assume anything.
+        """
+        if not self._task.check_mode or self.is_preview or not _created.is_known(self._loader):
+            return self.execute(task_vars)
+        host = task_vars["inventory_hostname"]
+        self._task.environment = [*(self._task.environment or ()), {CREATED: json.dumps(_created.on_host(host))}]
+        result = self.execute(task_vars)
+        _created.record(self._short_name(), self._task.args, result, host)
+        return result
 
     def execute(self, task_vars: Any) -> Result:
         """Return the result of the module. Subclasses add the part of the control node."""

@@ -5,17 +5,30 @@
 
 In check mode, earlier tasks create nothing. A later task that needs a missing object therefore warns and continues
 (`Hypervisor.assume`). If the option `assume_present` describes the object, the plan is that of the real run.
+The playbooks of the collection know all that their run creates. They pass it in `CREATED`, and nothing else is assumed.
 """
 
 from __future__ import annotations
 
+import json
+import os
 from collections.abc import Mapping, Sequence
 from dataclasses import field
-from typing import Any
+from typing import TYPE_CHECKING, Any, Literal
 
 from .dataclass import dataclass
 from .deprecated import IGNORED, alias
 from .options import argument, to_documentation
+
+if TYPE_CHECKING:
+    from .errors import KvmError
+    from .hypervisor import Hypervisor
+
+# Environment variable with the names of the objects that earlier tasks would create or change, by kind, as JSON.
+CREATED = "KVMOPS_CREATED"
+Kind = Literal[
+    "cluster", "interface", "network", "network filter", "pool", "security group", "template", "VM", "volume"
+]
 
 _OPTION = {
     "description": [
@@ -59,12 +72,14 @@ _TEMPLATE_KEYS = {"name", "version", "pool"}
 class AssumedObjects:
     """Objects that check mode assumes to exist: pools by name, and templates.
 
-    `assume_missing` is True in check mode. Missing objects that are not listed are then also assumed to exist.
+    `assume_missing` is True in check mode. Missing objects that are not listed are then also assumed to exist,
+    unless `created` is known and does not have them.
     """
 
     pools: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     templates: Sequence[Mapping[str, Any]] = ()
     assume_missing: bool = False
+    created: Mapping[str, Sequence[str]] | None = None
 
     @classmethod
     def from_params(cls, params: Mapping[str, Any], check_mode: bool) -> AssumedObjects:
@@ -75,7 +90,22 @@ class AssumedObjects:
         pools = (pool for pool in assumed.get("pools") or () if pool.get("state") in (None, "active"))
         # Deleted templates have no pool.
         templates = (template for template in assumed.get("templates") or () if template.keys() >= _TEMPLATE_KEYS)
-        return cls({pool.get("name"): pool for pool in pools}, tuple(templates), assume_missing=True)
+        created = json.loads(os.environ.get(CREATED, "null"))
+        return cls({pool.get("name"): pool for pool in pools}, tuple(templates), assume_missing=True, created=created)
+
+    def expects(self, kind: Kind, name: str | None = None) -> bool:
+        """Return whether an earlier task may create or change an object. Without a name, any of its kind counts."""
+        if self.created is None:
+            return self.assume_missing
+        names = self.created.get(kind, ())
+        return bool(names) if name is None else name in names
+
+
+def assume_created(host: Hypervisor, missing: KvmError, kind: Kind, name: str | None = None) -> None:
+    """Raise the error for a missing object. If an earlier task in check mode may provide it, add a warning instead."""
+    if not host.assumed.expects(kind, name):
+        raise missing
+    host.assume(missing)
 
 
 def assumed_option() -> dict[str, Any]:

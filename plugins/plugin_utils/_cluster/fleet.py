@@ -11,6 +11,7 @@ from typing import Any
 
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.purge import REQUESTED_BY, check_purge
+from .. import _created
 from .._vm_pools import pool_vms
 from . import quotas, scheduling, waking
 from .lists import Lists
@@ -45,7 +46,8 @@ def check(settings: Facts) -> Iterator[str]:
 
 def read(host: Reader) -> dict[str, Any]:
     """Read the VMs of a host, the shared images that they use, the state of their records, and its room."""
-    return read_state(host, "images", "records", "templates", *scheduling.PARTS)
+    state = read_state(host, "images", "records", "templates", *scheduling.PARTS)
+    return {**state, "created": _created.on_host(host.name)}
 
 
 def plan_fleet(cluster: Cluster) -> Plan:

@@ -73,13 +73,17 @@ def place_new(
 
 
 def _add_assumed(cluster: Cluster, hosts: Entries, templates: dict[str, Facts]) -> None:
-    """Add the pools and templates that earlier roles would create, so that check mode chooses the same hosts."""
+    """Add the objects that earlier roles would create, so that check mode chooses the same hosts."""
     labels = {name: options for name, options in templates.items() if ":" in name}
     for name, host in cluster.hosts.items():
         assumed = AssumedObjects.from_params({"assume_present": host.settings.get("assume_present")}, check_mode=True)
         offered = {pool["name"]: pool for pool in hosts[name].get("pools", ())}
         if assumed.pools:
             hosts[name]["pools"] = list(({pool: {"name": pool} for pool in assumed.pools if pool} | offered).values())
+        created = host.facts.get("created", {})
+        networks = [*created.get("network", ()), *created.get("interface", ())]
+        if networks:
+            hosts[name]["networks"] = [*hosts[name].get("networks", ()), *networks]
         for found in assumed.templates:
             labels[f"{found['name']}:{found['version']}"] = template_needs(found["pool"], found.get("defaults") or {})
     for label in sorted(labels, key=lambda label: version_key(label.partition(":")[2])):
@@ -165,7 +169,7 @@ def _device(entry: Facts) -> str:
 
 
 def _forget_unoffered(vms: Sequence[dict[str, Any]], hosts: Entries) -> None:
-    """Drop the networks and pools that no host has. The module refuses them, or assumes them in check mode."""
+    """Drop the networks and pools that no host has. The module refuses them, or may assume them in check mode."""
     networks = {name for host in hosts.values() for name in host.get("networks", ())}
     pools = {pool["name"] for host in hosts.values() for pool in host.get("pools", ())}
     for vm in vms:

@@ -95,7 +95,7 @@ def missing_interfaces(host: Hypervisor, config: Any, starts: bool) -> Iterator[
     for name in names:
         if name and interface_missing(host, mode, name):
             problem = f"{kind} '{name}' does not exist on this host"
-            if not host.assumed.assume_missing and (starts or config.find("forward/pf") is None):
+            if not host.assumed.expects("interface", name) and (starts or config.find("forward/pf") is None):
                 raise ValidationError(
                     f"Network '{config.findtext('name')}': {problem}; create it first, or correct its name."
                 )

@@ -11,6 +11,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Callable, TypeVar
 
+from ..._core.check_mode import assume_created
 from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import NO_STORAGE_POOL, NO_STORAGE_VOL, OPERATION_INVALID, Hypervisor, lookup_or_none
@@ -220,7 +221,7 @@ def is_assumed(host: Hypervisor, pool: str) -> bool:
     if pool in host.assumed.pools:
         found = host.pool(pool)
         return found is None or not found.isActive()
-    if host.assumed.assume_missing:
+    if host.assumed.expects("pool", pool):
         try:
             host.require_active_pool(pool)
         except ValidationError as missing:
@@ -276,8 +277,10 @@ def _assumed_tree(name: str, options: Mapping[str, Any]) -> Any:
 
 def assumed_volume(host: Hypervisor, pool: str, name: str, missing: KvmError) -> VolumeState:
     """Return a volume that an earlier task may create in check mode. Otherwise, raise `missing`."""
-    # The warning about a missing pool covers its volumes.
-    if pool in host.assumed.pools or not is_assumed(host, pool):
+    if not is_assumed(host, pool):
+        assume_created(host, missing, "volume", name)
+    elif pool in host.assumed.pools:
+        # A new pool can have volumes. For a pool that is not in the option, its own warning covers them.
         host.assume(missing)
     return VolumeState(pool, name, f"{pool_path(host, pool)}/{name}", "qcow2", 0, 0)
 

@@ -18,6 +18,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field
 from typing import Any
 
+from ..._core.check_mode import assume_created
 from ..._core.dataclass import dataclass
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import NO_STORAGE_VOL, Hypervisor
@@ -297,7 +298,7 @@ def expected_template(host: Hypervisor, reference: str) -> Template:
     try:
         return find_template(host, reference)
     except NotFoundError as error:
-        host.assume(error)
+        assume_created(host, error, "template", reference.removesuffix(f":{LATEST}"))
     name, _colon, version = reference.partition(":")
     version = FIRST_VERSION if version in ("", LATEST) else version
     return Template(name, version, "default", f"/{image_name(name, version)}", 0, 0, "")

@@ -15,6 +15,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any
 
+from ..._core.check_mode import assume_created
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
@@ -65,7 +66,10 @@ def inspect_disk(host: Hypervisor, spec: DiskSourceSpec, template_source: Mappin
     try:
         path, format_name = _volume_disk(host, spec) if spec.pool else _vm_disk(host, spec)
     except NotFoundError as error:
-        host.assume(error)
+        if spec.pool:
+            assume_created(host, error, "pool", spec.pool)
+        else:
+            assume_created(host, error, "VM", spec.name)
         return DiskSource(origin, spec)
     capacity = _check_chain(host, spec.label, path, format_name)
     required_space = int(qemu_img(host, "measure", format_name, path, "-O", "qcow2")["required"])

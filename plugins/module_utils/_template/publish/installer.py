@@ -15,6 +15,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+from ..._core.check_mode import assume_created
 from ..._core.errors import KvmError, NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.units import GIB, format_size
@@ -52,7 +53,8 @@ def inspect_iso(
     try:
         medium = _medium(host, spec.name, min(timeout, _READ_TIMEOUT))
     except NotFoundError as error:
-        host.assume(error)
+        # The medium can be in any pool that is not active yet.
+        assume_created(host, error, "pool")
         return IsoSource(origin, spec, location=spec.name)
     if medium.invalid or medium.image is None:
         raise ValidationError(medium.invalid)

@@ -9,6 +9,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from ..._core.check_mode import assume_created
 from ..._core.errors import ElsewhereError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Plan, Resource
@@ -40,7 +41,7 @@ def with_ha(host: Hypervisor, resource: Resource[VmSpec], skip_moved: bool) -> R
     def plan_without_cluster(_host: Hypervisor, spec: VmSpec) -> Plan:
         plan = resource.plan(host, spec)
         if spec.ha and _enabled(spec):
-            host.assume(not_a_member(host))
+            assume_created(host, not_a_member(host), "cluster")
             from ..._ha.vms.plan import assumed_update
 
             plan.changes.append(assumed_update(spec.ha))

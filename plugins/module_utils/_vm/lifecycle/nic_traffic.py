@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from copy import deepcopy
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
@@ -102,9 +102,10 @@ def plan_traffic(vm: str, before: Any | None, after: Any, context: PlanContext) 
         port = context.port(node)
         changed = {key for key in {*values, *current} if values.get(key) != current.get(key)}
         if port and changed & {"network", "portgroup"} and port.portgroup_problem(values.get("portgroup")):
-            context.assume(ValidationError(f"{what}: {port.portgroup_problem(values['portgroup'])}."))
+            problem = ValidationError(f"{what}: {port.portgroup_problem(values['portgroup'])}.")
+            context.assume(problem, "network", values.get("network"))
         if port and "bandwidth" in values and changed.intersection(_SHAPING_OPTIONS):
-            _check_bandwidth(what, values["bandwidth"], port, context)
+            _check_bandwidth(what, values, port, context)
         if "security_groups" in values:
             if port and port.filter_problem():
                 raise ValidationError(f"{what}: {port.filter_problem()}.")
@@ -112,10 +113,11 @@ def plan_traffic(vm: str, before: Any | None, after: Any, context: PlanContext) 
     return list(dict.fromkeys(changes))
 
 
-def _check_bandwidth(what: str, bandwidth: Any, port: Port, context: PlanContext) -> None:
+def _check_bandwidth(what: str, nic: Mapping[str, Any], port: Port, context: PlanContext) -> None:
+    bandwidth = nic["bandwidth"]
     if port.kind not in ("bridge", "ethernet", "direct", "openvswitch"):
         raise ValidationError(f"{what}: bandwidth is not supported on ports of type {port.kind}; remove it.")
     floor = bandwidth.get("inbound", {}).get("floor")
     if floor and port.floor_problem(floor):
-        context.assume(ValidationError(f"{what}: {port.floor_problem(floor)}."))
+        context.assume(ValidationError(f"{what}: {port.floor_problem(floor)}."), "network", nic.get("network"))
     context.check_shaping(what, bandwidth, "bridge" if port.kind == "ethernet" else port.kind)

@@ -14,6 +14,7 @@ from functools import partial
 from itertools import filterfalse
 from typing import TYPE_CHECKING, Any
 
+from ..._core.check_mode import Kind, assume_created
 from ..._core.errors import KvmError, NotFoundError, ValidationError
 from ..._core.hypervisor import NO_SUPPORT, Hypervisor, from_libvirt_error
 from ..._core.libs import libvirt
@@ -282,7 +283,7 @@ class PlanContext:
         try:
             self._host.cached(f"network {name}", lambda: self._host.require_network(name))
         except NotFoundError as missing:
-            self._host.assume(missing)
+            self.assume(missing, "network", name)
 
     def check_interface(self, name: str) -> None:
         """Raise NotFoundError if the host has no such bridge or device."""
@@ -292,9 +293,9 @@ class PlanContext:
         """Raise NotFoundError if a network filter does not exist."""
         self._check_exists("network filter", name)
 
-    def assume(self, problem: KvmError) -> None:
-        """Raise an error. In check mode, add a warning instead, because an earlier task may solve the problem."""
-        self._host.assume(problem)
+    def assume(self, problem: KvmError, kind: Kind, name: str | None = None) -> None:
+        """Raise an error. In check mode, add a warning instead if an earlier task may create or change the object."""
+        assume_created(self._host, problem, kind, name)
 
     def port(self, nic: Any) -> Port | None:
         """Return the port for the XML of a NIC, or None if its network does not exist."""
@@ -310,19 +311,20 @@ class PlanContext:
         """Return the change that defines the filter for security groups; raise an error if it would have no effect."""
         host = self._host
         missing = [group for group in groups if read_filter(host, GROUP + group) is None]
-        if missing:
-            problem = f"security group '{missing[0]}' does not exist on {host.uri}"
-            host.assume(NotFoundError(f"{what}: {problem}; create it with kvm_security_group, or correct the name."))
-        elif read_filter(host, BASE) is None or (host.is_local and not filters_bridges()):
+        for group in missing:
+            problem = f"security group '{group}' does not exist on {host.uri}"
+            error = NotFoundError(f"{what}: {problem}; create it with kvm_security_group, or correct the name.")
+            self.assume(error, "security group", group)
+        if not missing and (read_filter(host, BASE) is None or (host.is_local and not filters_bridges())):
             problem = "security groups have no effect, because the host does not filter bridged traffic"
-            host.assume(ValidationError(f"{what}: {problem}; run kvm_security_group on this host."))
+            self.assume(ValidationError(f"{what}: {problem}; run kvm_security_group on this host."), "security group")
         return plan_filter(host, combination(groups))
 
-    def _check_exists(self, object_type: str, name: str) -> None:
+    def _check_exists(self, object_type: Kind, name: str) -> None:
         host = self._host
         if host.cached(f"{object_type} {name}", lambda: is_missing(host, object_type, name, host.warnings)):
             message = f"The {object_type} '{name}' does not exist on {self._host.uri}; create it, or correct the name."
-            self._host.assume(NotFoundError(message))
+            self.assume(NotFoundError(message), object_type, name)
 
     def mac_owner(self, mac: str) -> str | None:
         """Return the name of the VM that has this MAC address, or gets it in this run, or None."""

@@ -101,7 +101,7 @@ def _entries(defaults: Mapping[str, Any], option: str, key: str) -> list[str]:
 
 def _networks(host: Hypervisor, template: Template, defaults: Mapping[str, Any]) -> Iterator[str]:
     for name in _entries(defaults, "nics", "network"):
-        if not host.assumed.assume_missing and host.network(name) is None:
+        if not host.assumed.expects("network", name) and host.network(name) is None:
             yield (
                 f"Template '{template.label}': network '{name}' in its defaults does not exist on {host.uri}; create "
                 "it, or change the defaults."

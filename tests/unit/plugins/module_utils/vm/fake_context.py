@@ -204,7 +204,7 @@ class FakePlanContext(PlanContext):
         if name not in self.filters:
             raise NotFoundError(f"The network filter '{name}' does not exist.")
 
-    def assume(self, problem: KvmError) -> None:
+    def assume(self, problem: KvmError, kind: str, name: str | None = None) -> None:
         raise problem
 
     def port(self, nic: Any) -> Port | None:

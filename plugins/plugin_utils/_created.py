@@ -1,0 +1,87 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the earlier tasks of a run in check mode would create, so that later tasks assume nothing else.
+
+Each task runs in its own process, so the objects are collected in a file. Ansible deletes it at the end of the run.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+from ansible import constants, context
+
+from ..module_utils._core.check_mode import Kind
+
+Facts = Mapping[str, Any]
+
+_PREFIX = "kvmops.datacenter."
+_IMPORTS = ("import_playbook", "ansible.builtin.import_playbook")
+_LISTS: dict[str, tuple[Kind, str]] = {
+    "kvm_network": ("network", "networks"),
+    "kvm_pool": ("pool", "pools"),
+    "kvm_security_group": ("security group", "security_groups"),
+    "kvm_template": ("template", "templates"),
+}
+
+
+def is_known(loader: Any) -> bool:
+    """Return whether the run has only playbooks of the collection. A task of a user can create anything."""
+    playbooks = context.CLIARGS.get("args") or ()
+    return bool(playbooks) and all(_is_own(playbook, loader) for playbook in playbooks)
+
+
+def _is_own(playbook: str, loader: Any) -> bool:
+    file = Path(playbook).resolve()
+    if not file.is_file():
+        return playbook.startswith(_PREFIX)
+    if file.parent == Path(__file__).resolve().parents[2] / "playbooks":
+        return True
+    plays = loader.load_from_file(str(file))
+    return all(any(str(play.get(keyword)).startswith(_PREFIX) for keyword in _IMPORTS) for play in plays)
+
+
+def _objects(module: str, arguments: Facts, result: Facts) -> Iterator[tuple[Kind, str]]:
+    """Yield the objects that a task of a role would create or change."""
+    if module == "kvm_ha_cluster":
+        yield "cluster", ""
+    elif module == "kvm_host_network" and "host" in result:
+        yield from (("interface", interface["name"]) for interface in result["host"]["interfaces"])
+    elif module in _LISTS:
+        kind, option = _LISTS[module]
+        entries = {str(entry.get("name")): entry for entry in arguments.get(option) or ()}
+        for label in {line.get("name", "") for line in result.get("plan", ())}:
+            # The label of a template also has its version.
+            name = label.partition(":")[0] if kind == "template" else label
+            entry = entries.get(name, {})
+            if kind == "pool" and entry.get("state") not in (None, "active"):
+                continue
+            yield from {(kind, label), (kind, name)}
+            if entry.get("bridge"):
+                yield "interface", str(entry["bridge"])
+
+
+def _file() -> Path:
+    return Path(constants.DEFAULT_LOCAL_TMP, "kvmops-created")
+
+
+def record(module: str, arguments: Facts, result: Facts, host: str) -> None:
+    """Add the objects of a task. One write to the end of a file does not mix with those of other processes."""
+    line = json.dumps([host, list(_objects(module, arguments, result))])
+    with _file().open("ab", buffering=0) as file:
+        file.write(f"{line}\n".encode())
+
+
+def on_host(host: str) -> dict[str, list[str]]:
+    """Return the names of the objects by kind. Templates count for all hosts, because they can be in shared pools."""
+    names: dict[str, set[str]] = {}
+    for line in _file().read_bytes().splitlines() if _file().exists() else ():
+        creator, objects = json.loads(line)
+        for kind, name in objects:
+            if creator == host or kind == "template":
+                names.setdefault(kind, set()).add(name)
+    return {kind: sorted(found) for kind, found in names.items()}
