@@ -15,6 +15,7 @@ from typing import Callable
 from ...module_utils._core.entries import Entry, Facts
 
 Preview = Callable[[Sequence[Entry]], Facts]
+_FAILS = "site would fail: "
 
 
 def _objections(preview: Preview, entries: Sequence[Entry]) -> dict[str, str]:
@@ -29,7 +30,7 @@ def _objections(preview: Preview, entries: Sequence[Entry]) -> dict[str, str]:
     errors = errors or (dict.fromkeys(names, result["msg"]) if len(names) == 1 else {})
     if errors:
         others = [entry for entry in entries if entry["name"] not in errors]
-        return {**_objections(preview, others), **{name: f"site would fail: {text}" for name, text in errors.items()}}
+        return {**_objections(preview, others), **{name: f"{_FAILS}{text}" for name, text in errors.items()}}
     middle = len(entries) // 2
     return {**_objections(preview, entries[:middle]), **_objections(preview, entries[middle:])}
 
@@ -40,8 +41,20 @@ def proven(kind: str, preview: Preview, choices: Sequence[tuple[Entry, Entry]]) 
     short = _objections(preview, [entry for _full, entry in choices if entry["name"] in full])
     entries = [pair[pair[0]["name"] in full] for pair in choices if pair[0]["name"] not in short]
     notes = [
-        f"{kind} '{name}' is {'left out' if name in short else 'listed without its settings'}, because "
-        f"{short.get(name, reason).rstrip('.')}."
+        _left_out(kind, name, short[name].rstrip("."))
+        if name in short
+        else f"{kind} '{name}' is listed without its settings, because {reason.rstrip('.')}."
         for name, reason in sorted(full.items())
     ]
     return entries, notes
+
+
+def _left_out(kind: str, name: str, reason: str) -> str:
+    """Return the note for an object that even its shortest entry would change. An error has its own cure."""
+    note = f"{kind} '{name}' is left out, because {reason}"
+    if reason.startswith(_FAILS):
+        return f"{note}."
+    note += "; to accept that change, list it by hand."
+    if kind == "VM":
+        note += " To avoid it, move its option from kvm_vm_defaults to the other VMs, and run adopt again."
+    return note

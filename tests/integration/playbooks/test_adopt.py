@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 import shutil
+from dataclasses import replace
 from pathlib import Path
 
 from tests.integration.playbooks.running import INVENTORY, play, run_playbook
-from tests.integration.support.fixtures import TEMPLATE
+from tests.integration.support.fixtures import TEMPLATE, assert_success
 from tests.integration.support.vms import Vm
 
 
@@ -35,3 +36,23 @@ def test_inventory_with_a_list_and_defaults(vm: Vm, tmp_path: Path) -> None:
     site = play("provision", variables, f"-l{vm.host}", f"--inventory={tmp_path}")
     assert (site.code, site.changed) == (0, {vm.host: 0}), site.output
     assert vm.name in [found["name"] for _host, result in site.results("kvm_fleet") for found in result["vms"]]
+
+
+def test_restored_copy_is_left_out_with_a_cure_that_works(vm: Vm, tmp_path: Path) -> None:
+    """The copy has the cloud-init seed of its original, which the defaults would replace."""
+    defaults, copy = {"cloud_init": {"timezone": "UTC"}}, replace(vm, name=f"{vm.name}-copy")
+    backup = {"names": [vm.name], "target": vm.lab.exec(vm.host, "mktemp", "-d", "-p", "/var/tmp").strip()}
+    variables = {"kvm_adopt_dest": str(tmp_path), "kvm_vm_defaults": defaults}
+    vm.ensure(template=TEMPLATE, **defaults)
+    try:
+        assert_success(vm.modules(vm.host, "kvm_backup", **backup))
+        assert_success(vm.modules(vm.host, "kvm_backup", **backup, state="restored", new_name=copy.name))
+        output = " ".join(play("adopt", variables, f"-l{vm.host}").output.split())
+        assert f"VM '{copy.name}' is left out, because site would write cloud-init seed" in output
+        assert "to accept that change, list it by hand" in output
+        assert play("provision", {**variables, "kvm_vms": [{"name": copy.name}]}, f"-l{vm.host}").code == 0
+        assert play("adopt", variables, f"-l{vm.host}").code == 0
+        assert f"name: {copy.name}\n" in (tmp_path / f"{vm.host}.yml").read_text()
+    finally:
+        copy.ensure(state="absent", remove_disks=True)
+        vm.lab.exec(vm.host, "rm", "-rf", backup["target"])
