@@ -51,6 +51,7 @@ def _objects(module: str, arguments: Facts, result: Facts) -> Iterator[tuple[Kin
         yield "cluster", ""
     elif module == "kvm_host_network" and "host" in result:
         yield from (("interface", interface["name"]) for interface in result["host"]["interfaces"])
+        yield from (("network", network["name"]) for network in result["host"]["libvirt_networks"])
     elif module in _LISTS:
         kind, option = _LISTS[module]
         entries = {str(entry.get("name")): entry for entry in arguments.get(option) or ()}
@@ -71,9 +72,10 @@ def _file() -> Path:
 
 def record(module: str, arguments: Facts, result: Facts, host: str) -> None:
     """Add the objects of a task. One write to the end of a file does not mix with those of other processes."""
-    line = json.dumps([host, list(_objects(module, arguments, result))])
-    with _file().open("ab", buffering=0) as file:
-        file.write(f"{line}\n".encode())
+    objects = list(_objects(module, arguments, result))
+    if objects:
+        with _file().open("ab", buffering=0) as file:
+            file.write(f"{json.dumps([host, objects])}\n".encode())
 
 
 def on_host(host: str) -> dict[str, list[str]]:

@@ -71,6 +71,22 @@ def test_site_refuses_what_it_does_not_create() -> None:
     assert refused(run) == set(MISSPELLED), run.output
 
 
+def test_site_assumes_its_logical_networks_and_its_cluster() -> None:
+    vms = {"a": {"nics": [{"network": "t-lan"}, {"bridge": "br-t-lan"}], "ha": {"enabled": True}, "pool": "shared"}}
+    variables = {
+        "kvm_cluster_networks": [{"name": "t-lan", "uplink": "eth1"}],
+        "kvm_pools": [{"name": "shared", "target": "/srv/shared", "shared": True}],
+        "kvm_lock_pool": "shared",
+        "kvm_ha": True,
+        "kvm_ha_watchdog": "none",
+        "kvm_ha_without_fencing": True,
+        "kvm_templates": [],
+    }
+    run = play("site", with_vms(vms) | variables, "--check")
+    assert run.code == 0, run.output
+    assert ("h1", "vm", f"{P}a") in run.plans()
+
+
 def test_provision_creates_nothing_that_vms_need() -> None:
     run = play("provision", with_vms(LISTED), "--check")
     assert run.code != 0
