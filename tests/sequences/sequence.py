@@ -21,6 +21,7 @@ _FOCUS = {
         *("back_up", "prune_backups", "remove_backups", "restore_in_place", "restore_lost_vm", "restore_namesake"),
         *("create_vm", "create_lost_vm", "delete_vm", "restore_vm", "rename_vm", "swap_names", "set_owner"),
         *("virsh_replace_disk", "run_from_backup", "restore_beside_old_copy", "leave_old_copy", "back_up_old_copy"),
+        *("run_from_trash", "empty_trash"),
     ),
 }
 

@@ -20,7 +20,7 @@ import libvirt_qemu
 from tests.integration.support.module_server import kill_after_call
 from tests.property.on_host.modules import call_prepared, import_all, start_libvirtd
 from tests.sequences.on_host import images
-from tests.sequences.on_host.observe import POOLS, observe
+from tests.sequences.on_host.observe import POOLS, TRASH, observe
 
 SOCKETS = "/dev/shm/kvmops-sequences"
 SECRET_UUID = "5e9e0ce5-0000-4000-8000-000000000001"
@@ -187,6 +187,9 @@ class Host:
 
     def read_image(self, path):
         return images.read_disk([(path, "qcow2")])
+
+    def in_trash(self, name):
+        return [str(path) for pool in self.pools for path in Path(POOLS[pool], TRASH).rglob("*") if path.name == name]
 
     def remove(self, path):
         os.unlink(path)

@@ -3,11 +3,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Restore from the trash, and empty it."""
 
+import os
+
 from tests.sequences.oracle import require
 from tests.sequences.steps import step
 from tests.sequences.steps.common import ANY
+from tests.sequences.steps.foreign import define_reader
 from tests.sequences.steps.templates import add_template, template_files
 from tests.sequences.world import NotPossibleError
+
+_READER = "reader of the trash"
 
 
 @step(8, ANY, trash=True)
@@ -49,11 +54,27 @@ def restore_volume(world):
     world.with_kept_volumes.add(disk.vm)
 
 
-@step(0.4, ANY, trash=True)
+@step(2, trash=True)
+def run_from_trash(world):
+    """Define a VM with an overlay on a file in the trash. Its entry can neither leave nor be restored."""
+    (host,) = world.hosts
+    names = (name for kind, name in world.trash if kind == "vm" and _READER not in world.borrowers)
+    _vm, disks, _templates = world.trash["vm", world.pick.one(names)]
+    plain = (disk for disk in disks if len(disk.files) == 1 and disk.source[1] == "qcow2" and not disk.encrypted)
+    name = os.path.basename(world.pick.one(plain, key=lambda disk: disk.target).files[0])
+    path = world.pick.one(host.in_trash(name), key=lambda _path: "")
+    seen = host.read_image(path)
+    if "error" in seen or len(seen["files"]) > 1:
+        raise NotPossibleError
+    define_reader(world, host, _READER, path, tuple(seen["marks"]))
+    world.trash.clear()
+
+
+@step(0.7, ANY, trash=True)
 def empty_trash(world):
     for host in world.hosts:
         world.task(host, "kvm_trash", {"state": "absent", "all": True})
     world.trash.clear()
     world.observe()
     left = [name for seen in world.seen.values() for name in seen["trash"]]
-    require(not left, "the trash is not empty", left)
+    require(not left or _READER in world.borrowers, "the trash is not empty", left)

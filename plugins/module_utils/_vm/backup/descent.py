@@ -70,7 +70,8 @@ def read_line(history: History) -> Line | None:
     """Return the line of a history, or None if it has no backups. No copy continues one that cannot be read."""
     if not history.ids:
         return None
-    if not os.path.lexists(os.path.join(history.directory, LINE)):
+    # Unlike stat(2), a listing does not miss a file that another host has just replaced.
+    if LINE not in os.listdir(history.directory):
         newest = next(reversed(history.manifests.values()), None)
         return Line(_ANY, newest.host, "", newest.created) if newest else None
     with suppress(DamagedError, ValueError, TypeError, KeyError, RecursionError):
