@@ -40,14 +40,24 @@ _ANY_AGE = timedelta(days=100 * 365)
 def next_elapse(host: Hypervisor, schedule: str, after: datetime) -> datetime | None:
     """Return the first time of a schedule after another time, or None. Raise ValidationError if it is invalid."""
     command = ["systemd-analyze", "calendar", f"--base-time=@{int(after.timestamp())}", "--", schedule]
-    code, output, _error = host.run_unchecked(command)
-    if code:
+    code, output, error = host.run_unchecked(["env", "LC_ALL=C", "SYSTEMD_COLORS=0", *command])
+    if code == 1:
         raise ValidationError(
             f"schedule '{printable(schedule[:60])}' is invalid; set a calendar event of systemd, such as daily, "
             "'02:30', or 'Sun 04:00'."
         )
-    found = re.search(r"(?:elapse|UTC\)): \w+ (\d+-\d+-\d+ \d+:\d+:\d+) UTC", output)
-    return datetime.fromisoformat(found[1]).replace(tzinfo=timezone.utc) if found else None
+    fields = dict(re.findall(r"^ *(.+?): (.*?) *$", output, re.MULTILINE))
+    # systemd leaves out the time in UTC if that is the local time, which has another name in some zones.
+    answer = fields.get("(in UTC)") or fields.get("Next elapse", "")
+    if answer == "never":
+        return None
+    if found := re.fullmatch(r"\w+ (\S+ \S+) (UTC|GMT|[+-]00)", answer):
+        with suppress(ValueError):
+            return datetime.fromisoformat(found[1]).replace(tzinfo=timezone.utc)
+    raise KvmError(
+        f"systemd-analyze has not told when schedule '{printable(schedule[:60])}' elapses "
+        f"({printable(' '.join((error or output).split())[:200]) or 'it printed nothing'}); check it on this host."
+    )
 
 
 def main(arguments: Sequence[str], run: Run) -> int:
