@@ -100,6 +100,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_vm/snapshot/changes.py:_delete delete",
     },
     "volumes that this run has created, uploads that the gate has checked, and growth": {
+        "module_utils/_storage/usage/new_volumes.py:_undo_rounding resize",
         "module_utils/_storage/usage/new_volumes.py:back_up_into backupBegin",
         "module_utils/_storage/usage/new_volumes.py:conversion_into qemu-img convert",
         "module_utils/_storage/usage/new_volumes.py:copy_to_host upload",

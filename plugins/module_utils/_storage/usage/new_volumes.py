@@ -19,6 +19,7 @@ from .trash_changes import make_room
 
 # Precedes a program that must not outlive a killed run: its open files and locks would block VMs and the next run.
 ENDS_WITH_RUN = ("setpriv", "--pdeathsig", "KILL")
+_SECTOR = 512
 
 
 def create_volume(host: Hypervisor, pool: str, xml: str, flags: int = 0, source: Any = None) -> Any:
@@ -40,7 +41,21 @@ def create_volume(host: Hypervisor, pool: str, xml: str, flags: int = 0, source:
             ) from error
         raise
     host.created.add(volume.path())
+    _undo_rounding(volume, max(int(tree.findtext("capacity") or 0), 0 if source is None else source.info()[1]))
     return volume
+
+
+def _undo_rounding(volume: Any, capacity: int) -> None:
+    """Remove the sector that libvirt adds to a new image with an odd number of them, because it counts in KiB.
+
+    A guest expects the copy of its GPT in the last sector, and QEMU only mirrors a disk to one of the same size.
+    libvirt refuses a capacity below the allocation, and logical volumes have whole extents.
+    """
+    sectors = -(-capacity // _SECTOR)
+    if sectors % 2:
+        kind, size, allocation = volume.info()
+        if kind == libvirt.VIR_STORAGE_VOL_FILE and allocation <= sectors * _SECTOR == size - _SECTOR:
+            volume.resize(sectors * _SECTOR, libvirt.VIR_STORAGE_VOL_RESIZE_SHRINK)
 
 
 def _already_exists(host: Hypervisor, pool: str, name: str, error: int) -> bool:

@@ -39,6 +39,7 @@ from .source import frozen_if_possible, on_source, snapshot_plan
 _COPY_SECONDS = 7 * 24 * 3600
 # These share blocks, or copy on the server. On others, such as ext4, the copy of the kernel is the slower one.
 _OFFLOADING = ("xfs", "btrfs", "zfs", "ocfs2", "nfs4", "ceph", "cifs")
+_DIRECT_BLOCK = 4096
 
 
 @dataclass(frozen=True)
@@ -146,8 +147,13 @@ class _Copy(_Step):
             raise self.changed_meanwhile()
 
 
-def cache_mode(path: str) -> str:
-    """Bypass the page cache where the storage allows it: that is faster, and leaves the memory to the guests."""
+def cache_mode(path: str, capacity: int) -> str:
+    """Bypass the page cache where the storage allows it: that is faster, and leaves the memory to the guests.
+
+    With direct I/O, QEMU would extend a raw file to whole blocks of its file system.
+    """
+    if capacity % _DIRECT_BLOCK:
+        return "writeback"
     try:
         os.close(os.open(path, os.O_RDONLY | os.O_DIRECT))
     except OSError:
@@ -163,8 +169,9 @@ def _convert(host: Hypervisor, disk: DiskCopy, image: SourceImage, path: str) ->
         mount = mount_of(os.path.realpath(path), read_mounts())
         offloads = image.format == "qcow2" and mount is not None and mount.type in _OFFLOADING
         options += ["--target-is-zero", *(["-C"] if offloads else [])]
+    cache = cache_mode(path, image.capacity)
     try:
-        convert_into(host, path, disk.format, image.path, image.format, options, ENDS_WITH_RUN, cache_mode(path))
+        convert_into(host, path, disk.format, image.path, image.format, options, ENDS_WITH_RUN, cache)
     except KvmError as error:
         raise KvmError(
             f"disk {disk.target} was not copied ({str(error).partition(': ')[2].rstrip('.')}); check the free space of "

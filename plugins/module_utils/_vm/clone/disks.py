@@ -125,10 +125,11 @@ class CloneDisks:
 
 
 def _format(request: DiskRequest, image: SourceImage, linked: bool) -> str:
-    """Return the format of a copy. libvirt cannot create qcow2 images with all sizes."""
+    """Return the format of a copy. libvirt rounds a qcow2 image that is smaller than its own tables up to KiB."""
     request.context.check_pool(request.pool)
     pool_type = request.context.pool_type(request.pool)
-    is_raw = bool(pool_type and pool_type.raw) or (bool(image.capacity % KIB) and not linked)
+    is_rounded = image.capacity < 256 * KIB and bool(image.capacity % KIB)
+    is_raw = bool(pool_type and pool_type.raw) or (is_rounded and not linked)
     image_format: str = request.disk.extra.get("format", "raw" if is_raw else "qcow2")
     if linked and image_format != "qcow2":
         raise ValidationError(f"{request.label} of a linked clone must be a qcow2 file; set 'clone: full'.")

@@ -103,7 +103,8 @@ class ImportDisk(Change):
 
     def _command(self, host: Hypervisor, image: Image, path: str) -> list[str]:
         # Devices contain old data.
-        options = ["-n", "-p", "-t", cache_mode(path), *([] if path.startswith("/dev/") else ["--target-is-zero"])]
+        zeros = [] if path.startswith("/dev/") else ["--target-is-zero"]
+        options = ["-n", "-p", "-t", cache_mode(path, image.capacity), *zeros]
         command = conversion_into(host, path, self.volume.format, image.name, image.format, options)
         # A qcow2 file is as long as its data, of which a compressed image can have much more than it seems.
         limit = max(pool_free(host, self.volume.pool) - _RESERVED, self.need)
