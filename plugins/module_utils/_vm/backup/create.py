@@ -49,6 +49,7 @@ from .spec import BackupSpec
 from .store import History
 from .store_changes import NewBackup, locked_file, remove_partial, rename_history, try_lock, writing
 from .transfer import Export, served
+from .unrecorded import unrecorded_parts
 from .users import unused_backups, why_used
 
 _CHANGED = "it was started, moved, or changed during its backup; run the task again"
@@ -254,6 +255,7 @@ class _Run:
         with self._export(choice) as source:
             if choice.parent and source.size != disk.capacity:
                 raise KvmError(f"disk {disk.name} was resized during this run; run the task again")
+            source.unrecorded = unrecorded_parts(self._host, self._history, choice, source)
             meter = Meter(self._report, f"{self._vm}: disk {disk.name}", source.size, self._spec.bandwidth)
 
             def progress(position: int, transferred: int) -> None:

@@ -8,6 +8,7 @@ Sources: https://libguestfs.org/libnbd-python.3.html, https://www.qemu.org/docs/
 
 from __future__ import annotations
 
+import heapq
 import os
 import tempfile
 import time
@@ -56,6 +57,8 @@ class Export:
     def __init__(self, label: str, socket: str, name: str = "", bitmap: str = "") -> None:
         self._label, self.handle, self.bytes_read = label, libnbd().NBD(), 0
         self._changes = f"qemu:dirty-bitmap:{bitmap}" if bitmap else ""
+        # The parts that are copied although the bitmap does not have them, see unrecorded.py.
+        self.unrecorded: Sequence[Part] = ()
         self._contexts = list(filter(None, (_ALLOCATION, self._changes)))
         with self.errors():
             self.handle.set_export_name(name)
@@ -75,14 +78,28 @@ class Export:
             raise KvmError(f"{self._label} ({os.strerror(error.errnum) if error.errnum else error.string})") from error
 
     def blocks(self) -> Iterator[Part]:
-        """Yield the parts that are copied, in ascending order. They do not overlap."""
-        start = done = 0
-        while start < self.size:
-            found = self._status(start, min(_WINDOW, self.size - start))
-            end = min(self.size, *(start + sum(entries[::2]) for entries in found.values()))
-            for low, high, has_data in parts_to_copy(
-                start, end, self.size, found[_ALLOCATION], found.get(self._changes)
-            ):
+        """Return the parts that are copied, in ascending order. They do not overlap."""
+        return iter(heapq.merge(self.changes(0, self.size), self.unrecorded))
+
+    def changes(self, start: int, stop: int) -> Iterator[Part]:
+        """Yield the dirty parts of a range of clusters. Without a bitmap, these are the parts with data."""
+        return self._parts(start, stop, self._changes)
+
+    def data(self, start: int, stop: int) -> Iterator[Part]:
+        """Yield the parts of a range of clusters that have data."""
+        return self._parts(start, stop, "")
+
+    def cluster(self, offset: int) -> bytes:
+        """Return the content of a cluster."""
+        with self.errors():
+            return bytes(self.handle.pread(min(CLUSTER, self.size - offset), offset))
+
+    def _parts(self, start: int, stop: int, changes: str) -> Iterator[Part]:
+        done = start
+        while start < stop:
+            found = self._status(start, min(_WINDOW, stop - start))
+            end = min(stop, *(start + sum(entries[::2]) for entries in found.values()))
+            for low, high, has_data in parts_to_copy(start, end, self.size, found[_ALLOCATION], found.get(changes)):
                 if high > done:
                     yield max(low, done), high, has_data
                     done = high
