@@ -34,6 +34,8 @@ options:
     description:
       - Directory with the backups, or the name of a pool of files. It must exist. If C(/etc/fstab), a mount unit, or a
         pool has its file system, that must be mounted.
+      - A backup also fails if a mount that was made by hand is gone. To accept the new place, create the file
+        C(.kvmops-accept) in the directory.
     type: str
     required: true
   state:

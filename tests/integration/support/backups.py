@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import time
+from contextlib import contextmanager
 from dataclasses import dataclass, fields
 
 import pytest
@@ -18,6 +19,7 @@ from tests.integration.support.records import cleaned
 
 MARKERS = "/var/lib/kvmops-datacenter/backups"
 SHARED = "t-backup-shared"
+MOUNTS = "/var/lib/kvmops-datacenter/backup-targets"
 SMALL = {"memory": "32MiB", "nics": [], "disks": [{"name": "root", "size": "4MiB"}, {"name": "data", "size": "4MiB"}]}
 
 
@@ -133,6 +135,26 @@ class SavedVm(MarkedVm):
             time.sleep(0.1)
         return wait
 
+    @contextmanager
+    def timer(self, schedule="*:*:*"):
+        """Install a policy. Provide a function that runs its program, and returns the exit code and the output."""
+
+        def run():
+            script = "sleep 1; python3 /usr/local/lib/kvmops-backup.pyz own 2>&1; echo $?"
+            *lines, code = self.sh("sh", "-c", script).splitlines()
+            return int(code), "\n".join(lines)
+
+        policy = {"name": "own", "select": [self.name], "target": self.target, "schedule": schedule}
+        # Only the test starts the program.
+        extra = "/run/systemd/system/kvmops-backup@own.service.d"
+        self.sh("sh", "-ec", f"mkdir -p {extra}; printf '[Unit]\\nConditionPathExists=/none\\n' > {extra}/off.conf")
+        try:
+            assert_success(self.modules(self.host, "_backup_timers", name=self.host, policies=[policy]))
+            yield run
+        finally:
+            assert_success(self.modules(self.host, "_backup_timers", name=self.host, policies=[]))
+            self.sh("rm", "-r", extra)
+
     def flip(self, path, offset):
         """Change one bit of a file. A negative offset counts from its end."""
         script = (
@@ -149,7 +171,7 @@ def saved(marked):
     target = f"/srv/{marked.name}-backups"
     marked.sh("sh", "-c", f"umount -l {target}; mkdir -p {target}; mount -t tmpfs -o size=256M t {target}")
     yield SavedVm(*(getattr(marked, field.name) for field in fields(marked)), target)
-    marked.sh("sh", "-c", f"umount -l {target}; rm -r {target}")
+    marked.sh("sh", "-c", f"umount -l {target}; rm -rf {target} {MOUNTS}")
 
 
 @pytest.fixture

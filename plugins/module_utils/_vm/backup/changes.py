@@ -17,11 +17,12 @@ from ..._core.locks import lock_vms
 from ..._core.plan import Change, PlanEntry
 from ..._core.progress import Report
 from ..._libvirt.record_store import domain_with
-from .create import bitmap_prefix, created_backups, remove_bitmaps
+from .create import created_backups, remove_bitmaps
 from .progress import Meter
 from .retention import expired, with_parents
 from .store import PROTECTED, History, checksum
 from .store_changes import discard_backup, remove_history, remove_partial, replace_file, set_marks, writing
+from .target import bitmap_prefix
 from .users import unused_backups
 
 # The problem of each damaged file, by backup and name.

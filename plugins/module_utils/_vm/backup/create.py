@@ -18,7 +18,6 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from dataclasses import field
 from datetime import datetime, timedelta, timezone
-from hashlib import sha256
 from typing import Any
 
 from ..._core.dataclass import dataclass
@@ -28,7 +27,7 @@ from ..._core.locks import lock_vms
 from ..._core.plan import Change, PlanEntry
 from ..._core.progress import Report
 from ..._core.text import printable
-from ..._libvirt.backup_runs import MARKERS, PREFIX, marker_of
+from ..._libvirt.backup_runs import MARKERS, marker_of
 from ..._libvirt.record_store import domain_with
 from ..._storage.usage.bitmaps import QCOW2_DISKS, bitmaps_of
 from ..._storage.usage.gate import ImageInUse
@@ -48,16 +47,13 @@ from .sources import Choice, VmSources, choose
 from .spec import BackupSpec
 from .store import History
 from .store_changes import NewBackup, locked_file, remove_partial, rename_history, try_lock, writing
+from .target import bitmap_prefix, new_bitmap_prefix
+from .target_mount import record_mount
 from .transfer import Export, served
 from .unrecorded import unrecorded_parts
 from .users import unused_backups, why_used
 
 _CHANGED = "it was started, moved, or changed during its backup; run the task again"
-
-
-def bitmap_prefix(target: str) -> str:
-    """Return how the names of the bitmaps for a target begin."""
-    return f"{PREFIX}-{sha256(os.fsencode(target)).hexdigest()[:8]}-"
 
 
 def next_id(history: History, now: datetime) -> str:
@@ -118,6 +114,7 @@ class CreateBackup(Change):
         uuid = require_domain(host, self.vm).UUIDString()
         try:
             os.makedirs(MARKERS, 0o755, exist_ok=True)
+            record_mount(host, self.spec.target)
             with locked_file(str(marker_of(uuid))), writing(self.spec.target, self.vm, uuid) as history:
                 _Run(host, self.spec, self.vm, self._renamed(host, history), self.report).execute()
         except OSError as error:
@@ -139,7 +136,7 @@ class _Run:
     def __init__(self, host: Hypervisor, spec: BackupSpec, vm: str, history: History, report: Report) -> None:
         self._host, self._spec, self._vm, self._history, self._report = host, spec, vm, history, report
         self._id = next_id(history, datetime.now(timezone.utc))
-        self._bitmaps = f"{bitmap_prefix(spec.target)}{self._id}-{os.urandom(6).hex()}-"
+        self._bitmaps = f"{new_bitmap_prefix(host, spec.target)}{self._id}-{os.urandom(6).hex()}-"
         self._choices: list[Choice] = []
         self._tracking: dict[str, Tracking] = {}
         self._job: BackupJob | None = None

@@ -29,6 +29,7 @@ from .policy import Policy, policies_of, task_options
 from .resource import converge_backups
 from .spec import spec_on
 from .store import history_of
+from .target import notice_mount
 from .users import list_used_backups
 
 SETTINGS, FORMAT = "/etc/kvmops-backup.json", 1
@@ -70,6 +71,7 @@ def main(arguments: Sequence[str], run: Run) -> int:
         if policy is None:
             raise KvmError(f"{SETTINGS} has no such policy; run 'systemctl start kvmops-backup@POLICY'.")
         with connect(settings["uri"], run) as host, libvirt_errors("libvirt"):
+            notice_mount(host, policy["target"])
             return _apply(host, settings, policy)
     except (KvmError, OSError, ValueError) as error:
         _log(_ERROR, str(error))

@@ -21,7 +21,7 @@ from ..lifecycle.spec import check_vm_name
 from ..snapshot.spec import parse_age
 from .manifest import ID, MAX_CHAIN
 from .retention import PERIODS
-from .target import target_directory
+from .target import check_storage, target_directory
 
 PRESENT, VERIFIED, RESTORED, PRUNED, ABSENT = "present", "verified", "restored", "pruned", "absent"
 LATEST, ALL = "latest", "all"
@@ -96,6 +96,8 @@ def read_spec(host: Hypervisor, params: Mapping[str, Any]) -> BackupSpec:
 def spec_on(host: Hypervisor, target: str, options: Mapping[str, Any]) -> BackupSpec:
     """Return checked options with their target. Raise ValidationError if the host lacks one of their directories."""
     spec = BackupSpec(target_directory(host, target), **options)
+    if spec.state == PRESENT:
+        check_storage(host, spec.target)
     if spec.scratch and not (os.path.isabs(spec.scratch) and os.path.isdir(spec.scratch)):
         raise ValidationError(f"scratch '{printable(spec.scratch)}' is not a directory; create it, or correct it.")
     return spec

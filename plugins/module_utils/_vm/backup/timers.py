@@ -21,6 +21,7 @@ from ..._system.machine import apply_plan, locked_system, require_system
 from ..._system.programs import PYTHON, program_file
 from . import program
 from .policy import Policy, read_policies, task_options
+from .target_mount import new_mount
 
 PROGRAM, _UNITS = "/usr/local/lib/kvmops-backup.pyz", "/etc/systemd/system"
 _SERVICE = f"{_UNITS}/kvmops-backup@.service"
@@ -75,6 +76,9 @@ def _changes(host: Hypervisor, policies: Sequence[Policy], settings: str) -> Ite
         return
     units = read_units(host, *timers)
     require_unmasked(units)
+    # The program finds the directories of pools and links. Here, a target that hangs must not be accessed.
+    for target in sorted({os.path.normpath(item["target"]) for item in timers.values() if "/" in item["target"]}):
+        yield from new_mount(target)
     files += [*program_file(PROGRAM, program), *changed_file(program.SETTINGS, settings)]
     files += managed_file(_SERVICE, _SERVICE_LINES)
     files += [
