@@ -33,6 +33,8 @@ __awx_job_templates:
       kvm_backup_protected: { question_name: Protect the new backups, type: multiplechoice, choices: ["true", "false"] }
       kvm_backup_take_over: { question_name: Take over the backups of another copy, type: multiplechoice, choices: ["true", "false"] }
       kvm_backup_boot: { question_name: Boot a copy to verify it, type: multiplechoice, choices: ["true", "false"] }
+      kvm_backup_repair_libvirt:
+        { question_name: Repair and restart libvirtd if a VM needs it, type: multiplechoice, choices: ["true", "false"] }
   balance:
     description: Migrate VMs to balance the load and to repair affinity, and adjust their balloons.
     survey:

@@ -273,6 +273,10 @@ backups:
     description: 'Playbook `backup`: back up the selected VMs although their backups are those of another copy.'
     type: bool
     default: false
+  kvm_backup_repair_libvirt:
+    description: 'Playbook `backup`: repair a VM whose state libvirtd has stored incompletely, and restart libvirtd for that.'
+    type: bool
+    default: false
   kvm_restore_target:
     description: 'Playbook `restore`: the only directory or pool to read. The default is all targets of the inventory.'
     type: str

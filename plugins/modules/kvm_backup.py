@@ -74,6 +74,12 @@ options:
       - Local directory for the blocks that a running guest overwrites during its backup. The default is the directory
         of the VM in C(/var/lib/libvirt/qemu). The backup is aborted before it is full.
     type: path
+  repair_libvirt:
+    description:
+      - If libvirtd was killed while it began a backup of a VM, repair the state that it has stored, and restart it
+        before the backup. VMs keep running. Without this option, the backup of such a VM fails.
+      - Nothing is restarted if no VM needs it, or while another VM has a job, such as a migration.
+    type: bool
   keep:
     description:
       - The backups to keep. Without this option, all are kept.

@@ -17,6 +17,7 @@ from tests.integration.support.backups import MARKERS, SavedVm, saved
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.marks import marked
+from tests.integration.support.vms import plan
 
 __all__ = ["marked", "saved"]
 
@@ -181,6 +182,9 @@ def test_at_random_moments(lasting, fault, times, options):
         vm.io(f"write -P {number + 2} 1M 3M")
         run_with_fault(vm, fault, random.uniform(0.01, duration), options)
         vm.sh("sh", "-c", f"for marker in {MARKERS}/*; do flock $marker true; done")
+        if fault is kill_libvirtd:
+            assert_success(vm.task(repair_libvirt=True, if_older_than="1h"))
+            vm.lab.disconnect(vm.host)
         assert_success(vm.task(**options))
         vm.ensure(state="running")
         check_next_backup(vm, number)
@@ -209,9 +213,23 @@ def slow(saved):
 
 
 def check_recovery(vm, wait, qemu):
+    """Backups report the state, and only repair it on request."""
     assert wait()["failed"]
     vm.sh("sh", "-c", f"for marker in {MARKERS}/*; do flock $marker true; done")
     vm.lab.disconnect(vm.host)
+    daemon = vm.sh("cat", "/run/libvirt/qemu/driver.pid")
+    assert "kvm_backup_repair_libvirt=true" in vm.run("kvm_backup", **vm.options, if_older_than="1h").get("msg", "")
+    with vm.timer("yearly") as run:
+        code, output = run()
+    assert (code, "kvm_backup_repair_libvirt=true" in output) == (1, True), output
+    repair = f"repair /run/libvirt/qemu/{vm.name}.xml, and restart libvirtd"
+    assert plan(vm.task(check=True, repair_libvirt=True)) == [repair]
+    assert vm.sh("cat", "/run/libvirt/qemu/driver.pid") == daemon
+
+    assert plan(assert_success(vm.task(repair_libvirt=True)))[:2] == [repair, "back up the definition"]
+
+    vm.lab.disconnect(vm.host)
+    assert not vm.do(repair_libvirt=True, if_older_than="1h")["changed"]
     assert (vm.domain.state()[0], vm.leftovers(), vm.sh("cat", f"/run/libvirt/qemu/{vm.name}.pid")) == (1, [], qemu)
     check_next_backup(vm, 1)
     vm.snapshot("s")
@@ -239,6 +257,33 @@ def test_libvirtd_is_killed_before_it_stores_the_last_disk(saved):
     saved.sh("sh", "-ec", f"cd /run/libvirt/qemu; kill -STOP $(cat driver.pid); {edit}; kill -9 $(cat driver.pid)")
     check_recovery(saved, wait, qemu)
     assert f"Failed to load config for domain '{saved.name}'" in saved.sh("journalctl", "--unit=libvirtd")
+
+
+def test_guest_is_thawed_while_libvirt_shows_it_as_stopped(saved, slow):
+    """The module is stopped before it can thaw the guest. As above, the test makes the stored state incomplete."""
+    saved.ensure(template="t-tiny", pool=saved.pool, nics=[], state="running", wait_for="agent", timeout=900)
+    saved.sh("fsfreeze", "--freeze", slow)
+    wait = saved.modules.start_async(saved.host, "kvm_backup", **saved.options, scratch=slow)
+    script = f"""
+        cd /run/libvirt/qemu
+        until grep -q "async='backup'" {saved.name}.xml; do sleep 0.1; done
+        module=$(lslocks -nu --output PID,PATH | awk '/{saved.domain.UUIDString()}$/ {{print $1}}')
+        kill -STOP $module
+        fsfreeze --unfreeze {slow}
+        until grep -q "backup='yes'.* state='running'" {saved.name}.xml; do sleep 0.1; done
+        kill -STOP $(cat driver.pid)
+        sed -i "/backup='yes'/s/ state='running'//" {saved.name}.xml
+        kill -9 $(cat driver.pid)
+        kill -CONT $module
+    """
+    saved.sh("timeout", "300", "sh", "-ec", script)
+    assert wait()["failed"]
+    saved.lab.disconnect(saved.host)
+    saved.wait_for_guard()
+    assert "libvirt shows the VM as stopped although it runs" in saved.error()
+    assert_success(saved.task(repair_libvirt=True, quiesce=False))
+    saved.lab.disconnect(saved.host)
+    assert "thawed" in saved.virsh("qemu-agent-command", '{"execute": "guest-fsfreeze-status"}')
 
 
 def test_target_that_hangs(saved, slow):

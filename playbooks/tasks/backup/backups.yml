@@ -11,6 +11,7 @@
     max_increments: "{{ item.max_increments | default(omit) }}"
     quiesce: "{{ item.quiesce | default(omit) }}"
     scratch: "{{ item.scratch | default(omit) }}"
+    repair_libvirt: "{{ item.repair_libvirt | default(omit) }}"
     boot: "{{ item.boot | default(omit) }}"
     protected: "{{ item.protected | default(omit) }}"
     take_over: "{{ item.take_over | default(omit) }}"

@@ -16,6 +16,7 @@ from .selection import names_by_host, play_selector, silence_notes
 from .tables import table
 
 _STATES = ("present", "verified", "pruned", "listed")
+_FLAGS = ("protected", "take_over", "repair_libvirt")
 NO_TARGET = "Set kvm_backup_target to a directory, or give a pool in kvm_pools the role backup."
 
 
@@ -133,7 +134,7 @@ def _tasks(host: Host, vms: Sequence[Facts], state: str, is_chosen: bool) -> Ite
     keys = {vm["name"]: vm["name" if state == "present" else "uuid"] for vm in vms}
     new = {
         "mode": "full" if host.settings["backup_full"] else "incremental",
-        **{option: True for option in ("protected", "take_over") if host.settings[f"backup_{option}"]},
+        **{option: True for option in _FLAGS if host.settings[f"backup_{option}"]},
     }
     for policy in (policy for policy in (*policies, default) if only in (None, "", policy["name"])):
         names = [keys[name] for name, own in found.items() if policy in own]

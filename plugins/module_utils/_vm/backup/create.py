@@ -41,6 +41,7 @@ from .descent_changes import continue_line
 from .disk_image import DiskImage
 from .guard import DONE, FREEZING, WORKING, guarded
 from .job import BackupJob, remove_job, scratch_files
+from .libvirt_status import status_problem
 from .manifest import CRASH, FROZEN, ID_TIME, STOPPED, TIME, Manifest, SavedDisk, Tracking
 from .progress import Meter
 from .sources import Choice, VmSources, choose
@@ -78,7 +79,7 @@ def remove_abandoned(host: Hypervisor) -> None:
     """Clean up after backups that were killed with their host, also if their VMs are elsewhere now."""
     for uuid in os.listdir(MARKERS) if os.path.isdir(MARKERS) else ():
         domain = domain_with(host, uuid)
-        if domain is None or (scratch_files(uuid) and not domain.isActive()):
+        if domain is None or (scratch_files(uuid) and not domain.isActive() and not status_problem(domain)):
             with suppress(OSError), marker_of(uuid).open("rb") as marker:
                 if try_lock(marker.fileno()):
                     remove_job(host, uuid, None)

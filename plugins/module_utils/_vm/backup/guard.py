@@ -12,6 +12,7 @@ from __future__ import annotations
 import os
 import select
 import signal
+import socket
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -19,18 +20,16 @@ from contextlib import contextmanager, suppress
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, connect
 from ..._core.libs import libvirt
-from ..._core.locks import lock_vms
 from ..._core.wait import wait_for
 from ..._libvirt.backup_runs import end_backup_job
 from ..._libvirt.record_store import domain_with
-from ..snapshot.freeze import thaw
+from ..snapshot.freeze import cancel_thaw, thaw
 from .job import is_almost_full, scratch_files
-from .libvirt_status import repair_status
+from .libvirt_status import status_problem, unattended_agent
 
 FREEZING, WORKING, DONE = b"F", b"W", b"D"
 _INTERVAL, _SECONDS = 0.25, 600
-# libvirt can store a lost job once more before it is restarted.
-_RESTARTS = 3
+_AGENT_SECONDS = 30
 
 
 @contextmanager
@@ -79,17 +78,13 @@ def _guard(host: Hypervisor, uuid: str, reader: int, clean_up: Callable[[Hypervi
 
 
 def _finish(host: Hypervisor, uuid: str, phase: bytes, clean_up: Callable[[Hypervisor], None]) -> None:
-    restarts = 0
-
     def finish() -> None:
-        nonlocal restarts
         with connect(host.uri, host.run_unchecked) as own:
             if phase == FREEZING:
                 _attempt(lambda: _thaw(own, uuid))
-            if restarts < _RESTARTS and _repair_status(own, uuid):
-                restarts += 1
-                raise KvmError("the connection has ended with the daemon")
-            clean_up(own)
+            # Otherwise, the next backup reports it, and the repair cleans up.
+            if not status_problem(domain_with(own, uuid)):
+                clean_up(own)
 
     # libvirt may still work on the last call.
     time.sleep(_INTERVAL)
@@ -110,13 +105,18 @@ def _watch(host: Hypervisor, uuid: str) -> None:
                 end_backup_job(own, domain)
 
 
-def _repair_status(host: Hypervisor, uuid: str) -> bool:
-    if domain := domain_with(host, uuid):
-        with lock_vms(host, [domain.name()], False):
-            return repair_status(host, domain)
-    return False
-
-
 def _thaw(host: Hypervisor, uuid: str) -> None:
-    if domain := domain_with(host, uuid):
+    domain = domain_with(host, uuid)
+    if domain is None:
+        return
+    path = unattended_agent(domain)
+    if not path:
         thaw(host, domain)
+        return
+    # The guest must not stay frozen until somebody repairs libvirt.
+    with socket.socket(socket.AF_UNIX) as agent:
+        agent.settimeout(_AGENT_SECONDS)
+        agent.connect(path)
+        agent.sendall(b'{"execute": "guest-fsfreeze-thaw"}\n')
+        agent.recv(1024)
+    cancel_thaw(host, domain)

@@ -24,12 +24,11 @@ from ..._libvirt.backup_runs import PREFIX, end_backup_job, forget_checkpoints, 
 from ..._libvirt.monitor import monitor
 from ..._libvirt.secret_reference import secret_key
 from ..._xml.xml import to_xml
+from .libvirt_status import check_status, status_file
 from .sources import Choice
 from .transfer import Export
 
 _CHANGES = "changes"
-# libvirt stores the state of each running VM here.
-STATUS = "/run/libvirt/qemu"
 ENDED = "the VM was stopped, another task has aborted the backup, or its scratch directory was almost full"
 
 
@@ -110,8 +109,8 @@ def _check_no_job(domain: Any) -> None:
             return
     raise KvmError(
         "libvirt has another job for it, such as a migration or the backup of another tool; wait for its end. If "
-        "libvirtd was killed while it began a backup, that job never ends: delete the line with async='backup' in "
-        f"{STATUS}/{domain.name()}.xml, and restart libvirtd or virtqemud. The VM keeps running"
+        "libvirtd was killed while that tool began a backup, the job never ends: delete the line with async='backup' "
+        f"in {status_file(domain.name())}, and restart libvirtd or virtqemud. The VM keeps running"
     )
 
 
@@ -125,7 +124,11 @@ def _checkpoint(choice: Choice) -> str:
 
 
 def remove_job(host: Hypervisor, uuid: str, domain: Any | None) -> None:
-    """End the job of a locked VM, and remove what libvirt leaves if it or the host is killed."""
+    """End the job of a locked VM, and remove what libvirt leaves if it or the host is killed.
+
+    Raise KvmError if libvirt has an incomplete state of the VM. QEMU may then still use the files and the images.
+    """
+    check_status(domain)
     paths = scratch_files(uuid)
     if domain is not None:
         end_backup_job(host, domain)

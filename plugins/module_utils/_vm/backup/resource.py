@@ -28,6 +28,7 @@ from .create import CreateBackup, created_backups, next_id, remove_abandoned
 from .descent import Line, OtherCopyError, continued, local_line, read_line
 from .descent_changes import ContinueLine
 from .facts import backup_facts, history_facts, named_histories
+from .libvirt_repair import after_repairs
 from .manifest import CRASH, TIME, Manifest
 from .names import histories_named, one_history, present_name
 from .pruning import plan_pruning, plan_removal
@@ -47,7 +48,7 @@ def converge_backups(host: Hypervisor, spec: BackupSpec, dry_run: bool, report: 
         if not dry_run:
             remove_abandoned(host)
             list_used_backups(host, spec.target)
-        return [task.back_up(name) for name in spec.names or ()]
+        return after_repairs(host, spec, dry_run, task.back_up)
     if spec.state == RESTORED:
         return task.restore_all()
     run = {PRESENT: task.protect, VERIFIED: task.verify, PRUNED: task.prune, ABSENT: task.remove}[spec.state]

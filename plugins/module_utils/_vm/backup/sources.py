@@ -36,6 +36,7 @@ from ..lifecycle import journal
 from ..lifecycle.monitor import has_inactive_images
 from ..migration.state import VmOnHost, find_vm
 from ..snapshot.layers import layers_of
+from .libvirt_status import check_status
 from .manifest import Manifest, Parent, SavedDisk, Tracking
 from .spec import BackupSpec
 from .store import History
@@ -120,10 +121,11 @@ def data_disks(config: Any) -> list[Any]:
 
 
 def require_vm(host: Hypervisor, name: str) -> VmOnHost:
-    """Return a VM that a task names. Raise KvmError if it does not exist."""
+    """Return a VM that a task names. Raise KvmError if it does not exist, or libvirt has an incomplete state."""
     vm = find_vm(host, name)
     if vm is None:
         raise KvmError(f"VM '{name}' does not exist on {host.uri}; correct the name or the host.")
+    check_status(vm.domain)
     return vm
 
 

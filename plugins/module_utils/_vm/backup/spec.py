@@ -29,7 +29,7 @@ LATEST, ALL = "latest", "all"
 _STATES = {
     **dict.fromkeys(("mode", "max_increments", "if_older_than", "exclude_disks", "quiesce", "scratch"), (PRESENT,)),
     **dict.fromkeys(("new_name", "disks", "overwrite", "start", "host_devices", "usage"), (RESTORED,)),
-    **dict.fromkeys(("protected", "take_over"), (PRESENT,)),
+    **dict.fromkeys(("protected", "take_over", "repair_libvirt"), (PRESENT,)),
     "keep": (PRESENT, PRUNED),
     "bandwidth": (PRESENT, RESTORED, VERIFIED),
     "backup": (PRESENT, VERIFIED, RESTORED, ABSENT),
@@ -52,6 +52,7 @@ class BackupSpec:
     exclude_disks: Sequence[str] = ()
     quiesce: bool = True
     scratch: str = ""
+    repair_libvirt: bool = False
     keep: Mapping[str, int] = field(default_factory=dict)
     bandwidth: int = 0
     backup: str = ""
@@ -78,7 +79,7 @@ def backup_options() -> dict[str, Any]:
         "max_increments": {"type": "int"},
         "keep": {"type": "dict", "options": {rule: {"type": "int"} for rule in PERIODS}},
         "scratch": {"type": "path"},
-        **{name: {"type": "bool"} for name in ("protected", "take_over")},
+        **{name: {"type": "bool"} for name in ("protected", "take_over", "repair_libvirt")},
         **{name: {"type": "str"} for name in ("if_older_than", "bandwidth", "backup", "new_name", "pool")},
         **{name: {"type": "list", "elements": "str"} for name in ("exclude_disks", "disks")},
         **{name: {"type": "bool"} for name in ("quiesce", "overwrite", "start", "host_devices", "usage", "boot")},

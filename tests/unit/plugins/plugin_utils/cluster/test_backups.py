@@ -37,6 +37,12 @@ def test_backup(settings, tasks):
     assert tasks_of(plan_backups(cluster("kvm", VMS, pools=[{"name": "pool", "role": "backup"}], **settings))) == tasks
 
 
+@pytest.mark.parametrize(("settings", "expected"), [({}, None), ({"backup_repair_libvirt": True}, True)])
+def test_repair_of_libvirt_on_request(settings, expected):
+    (task,) = plan_backups(cluster("kvm", VMS, backup_target="/t", **settings)).parts["h2"]["tasks"]
+    assert task.get("repair_libvirt") is expected
+
+
 def saved(name, host, *ids, uuid=None):
     return {"name": name, "uuid": uuid or f"u-{name}", "host": host, "ids": list(ids), "last_good": ids[-1], "age": 60}
 
