@@ -80,6 +80,8 @@ def test_vm_arrives_on_a_host_without_backups(local, is_mounted):
     local.sh("sh", "-ec", f"mkdir -p {shared}; qemu-img create -f qcow2 {shared}/root 4M")
     there.sh("mkdir", "-p", there.target)
     try:
+        for vm in (local, there):
+            assert_success(vm.modules(vm.host, "kvm_pool", name=f"{vm.name}-shared", target=shared))
         local.define(disk(f"{shared}/root").replace("<driver ", "<driver cache='none' "), start=True)
         if is_mounted:
             mount(local, local.target)
@@ -89,8 +91,10 @@ def test_vm_arrives_on_a_host_without_backups(local, is_mounted):
             follow_the_advice(there)
         there.back_up()
     finally:
-        remove_all(local.lab.libvirt("h2"), local.name)
+        for vm in (there, local):
+            remove_all(vm.lab.libvirt(vm.host), vm.name)
         there.sh("rm", "-rf", shared, there.target.removesuffix("/backups"), MOUNTS)
+        local.sh("rm", "-f", f"/var/lib/kvmops-datacenter/migrated/{local.name}")
 
 
 def test_local_directory(local):
