@@ -115,7 +115,8 @@
         credentials: "{{ [__awx_name ~ ' machine'] + kvm_awx_credentials | default([]) }}"
         diff_mode: true
         ask_job_type_on_launch: true
-        ask_limit_on_launch: true
+        # With the limit @FILE, Ansible shows the lines of that file, such as a credential, before any task.
+        ask_limit_on_launch: "{{ not __awx_job_templates[item].delegated | default(false) }}"
         survey_enabled: true
         survey_spec:
           name: "{{ item }}"

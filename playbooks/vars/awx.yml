@@ -105,6 +105,7 @@ __awx_job_templates:
       kvm_migrate_destination: { question_name: Possible destinations, type: multiselect, choices: "{{ groups.kvm_hosts }}", required: true }
   network:
     description: Manage the networks and security groups of the inventory.
+    delegated: true
     survey:
       kvm_network_batch_size: { question_name: Hosts to change at the same time, type: integer, min: 1, max: 1000 }
       kvm_network_rollback_timeout: { question_name: Seconds until an unreachable host rolls back, type: integer, min: 5, max: 3600 }
@@ -152,6 +153,7 @@ __awx_job_templates:
       kvm_retire_unreachable: { question_name: The host has failed (do not evacuate it), type: multiplechoice, choices: *boolean, default: "false" }
   self_service:
     description: Send any request of a user. Whoever may run this template can read all its jobs.
+    delegated: true
     survey:
       kvm_request_action:
         question_name: Action
@@ -183,6 +185,7 @@ __awx_job_templates:
       kvm_snapshot_quiesce: { question_name: Freeze the guests, type: multiplechoice, choices: *boolean }
   storage:
     description: Manage the storage pools of the inventory.
+    delegated: true
     survey:
       kvm_check_storage: { question_name: Check the shared pools, type: multiplechoice, choices: *boolean }
   support_bundle:
@@ -193,6 +196,7 @@ __awx_job_templates:
       kvm_bundle_sos: { question_name: Run sos, type: multiplechoice, choices: *boolean }
   templates:
     description: Manage the VM templates of the inventory.
+    delegated: true
     survey:
       kvm_only_templates: { question_name: Only these templates, type: multiselect, choices: "{{ __awx_choices.kvm_templates }}" }
   undelete:

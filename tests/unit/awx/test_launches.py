@@ -132,3 +132,9 @@ def test_nothing_can_precede_skip_or_survive_the_check(playbook: str) -> None:
     assert "{{" not in json.dumps({**play, "tasks": None})
     first = {key: value for key, value in play["tasks"][0].items() if key != "name"}
     assert first == {"kvmops.datacenter._begin": {"job_template": playbook}, "run_once": True, "tags": ["always"]}
+
+
+def test_no_delegated_job_template_asks_for_a_limit() -> None:
+    assert (
+        sorted(name for name, template in JOB_TEMPLATES.items() if template.get("delegated")) == delegated_playbooks()
+    )
