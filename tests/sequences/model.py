@@ -195,6 +195,7 @@ class History:
     uuid: str
     name: str
     line: Vm
+    directory: str = ""
     backups: list = field(default_factory=list)
     # The backups on which another VM has an overlay.
     used: set = field(default_factory=set)

@@ -73,6 +73,21 @@ def test_restore_from_a_copy_of_the_target(local):
     assert OTHER_COPY in other_host(restored).error(**PRUNING)
 
 
+def test_backup_of_an_old_copy_is_not_restored_by_default(local):
+    """The moved VM has taken its place, but has no backup yet."""
+    moved = migrate_with_virsh(local)
+    local.back_up()
+    time.sleep(CACHE_SECONDS)
+    moved.sh("sh", "-c", "mkdir -p /run/t-full; mount -t tmpfs -o size=1M t /run/t-full")
+    try:
+        moved.sh("sh", "-c", "fallocate -l 1M /run/t-full/file")
+        assert "has no room for scratch files" in moved.error(scratch="/run/t-full")
+    finally:
+        moved.sh("umount", "/run/t-full")
+
+    assert "may be that of another copy; set backup" in moved.error(state="restored", overwrite=True)
+
+
 @pytest.mark.parametrize("first", ["old copy", "moved VM"])
 def test_old_copy_after_a_migration(local, first):
     moved = migrate_with_virsh(local)
@@ -96,6 +111,7 @@ def test_spare_copy_gives_way_to_the_running_vm(local):
 
     assert "are kept until it has run here" in spare.do(**PRUNING)["warnings"][0]
 
+    assert "if that is a spare one" in spare.task(check=True, state="restored", new_name="copy")["warnings"][0]
     assert (first in other_host(spare).ids(), local.back_up(**RECENT)["host"]) == (True, "h1.lab")
     assert OTHER_COPY in other_host(local).error(**PRUNING)
 
@@ -145,8 +161,20 @@ def test_same_vm_without_its_metadata(saved):
     assert len(saved.ids()) == 2
 
 
+def test_single_disk_does_not_make_a_new_vm_the_lost_one(saved):
+    saved.create(state="stopped")
+    saved.back_up()
+    xml = saved.config
+    saved.delete()
+    create_with_the_module(saved, xml)
+    saved.do(state="restored", overwrite=True, disks=["data"])
+    assert OTHER_COPY in saved.error()
+
+
 def test_line_that_cannot_be_read(saved):
     saved.create(state="stopped")
+    saved.back_up()
+    saved.do(state="restored", overwrite=True)
     saved.back_up()
     saved.flip(f"{saved.history()['directory']}/line.json", 0)
     assert "line.json cannot be read" in saved.error()
@@ -192,7 +220,7 @@ def test_backup_under_an_overlay_stays(saved):
 
     assert f"backup {ids[1]} has expired, but is kept: it is used by {reader.name}" in warnings[0]
     assert "cannot be removed: it is used by" in renamed.error(state="absent", backup="all")
-    assert reader.read() == 1
+    assert (reader.read(), renamed.history()["name"]) == (1, renamed.name)
     reader.delete(trash_days=0)
     assert [renamed.back_up(**PRUNING)["id"]] == renamed.ids()
 

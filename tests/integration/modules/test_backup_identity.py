@@ -130,3 +130,13 @@ def test_entry_of_an_adopted_vm_still_applies(saved, is_lost):
     assert (saved.path() == path, saved.read()) == (is_lost, 1)
     assert not assert_success(saved.ensure(**entry))["changed"]
     assert "Changing it is not supported" in saved.expect_error(disks=[{"name": "vda", "path": f"{path}2"}])
+
+
+def test_copy_of_the_target_has_the_directories_of_two_names(saved):
+    uuid = backed_up(saved, 1)
+    saved.sh("cp", "-a", saved.history()["directory"], f"{saved.target}/former_{uuid}")
+    saved.write(2)
+    saved.back_up()
+    saved.delete()
+    saved.do(names=[uuid], state="restored")
+    assert saved.read() == 2

@@ -61,8 +61,8 @@ def add_backup(world, vm, result, **properties):
     saved = result["vms"][0]
     require("backup" in saved, "the backup of another copy counts as that of a VM", vm.name)
     history = world.histories.setdefault(vm.uuid, History(vm.uuid, vm.name, vm))
-    # The directory keeps its name while an overlay has its path.
-    history.name = history.name if history.used else vm.name
+    history.name = vm.name
+    history.directory = saved["directory"]
     disks = {target: replace(disk) for target, disk in (vm.config or vm.live).items()}
     history.backups.append(Backup(saved["backup"]["id"], replace(vm, config=disks), **properties))
     return history
@@ -142,6 +142,6 @@ def remove_backups(world):
 def run_from_backup(world):
     history = pick_history(world, lambda _history: _READER not in world.borrowers)
     backup, host = pick_backup(world, history), world.pick.one(world.hosts, key=lambda host: host.name)
-    path = f"{host.backup_target()}/{history.name}_{history.uuid}/{backup.id}/sda.qcow2"
+    path = f"{history.directory}/{backup.id}/sda.qcow2"
     define_reader(world, host, _READER, path, backup.vm.config["sda"].marks)
     history.used.add(backup.id)

@@ -105,7 +105,7 @@ def restore_in_place(world):
     files, was_active = files_of(world.view(vm)), vm.active
     if not backup_task(world, vm.host, vm.protected, state="restored", overwrite=True, **options):
         return
-    history.line = vm
+    history.line = vm if is_whole else history.line
     vm.set_power("stopped")
     # Images stay if the VM has snapshots, or if others need them. Only the top of a chain goes to the trash.
     tops = {vm.config[target].files[0] for target in targets}

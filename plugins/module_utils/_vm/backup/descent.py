@@ -47,7 +47,7 @@ class OtherCopyError(ValidationError):
 
 @dataclass(frozen=True)
 class Line:
-    """The copy that continues a history. It has had its `token` `since` a time. `images` is a digest.
+    """The copy that continues a history. `images` is a digest. A restore or a creation `since` a time is a later one.
 
     Only backups with an ID `after` this one count as its own. `former` is the token of the copy before it, as long as
     it has not been seen running.
@@ -66,37 +66,46 @@ class Line:
         return last if last and last.id > self.after else None
 
 
+def own_hostname() -> str:
+    """Return the name of this host. That of libvirt changes if DNS does not answer."""
+    return os.uname().nodename
+
+
 def read_line(history: History) -> Line | None:
-    """Return the line of a history, or None if it has no backups. No copy continues one that cannot be read."""
+    """Return the line of a history, or None if it has no backups. If it cannot be read, the user must choose."""
     if not history.ids:
         return None
+    newest = next(reversed(history.manifests.values()), None)
     # Unlike stat(2), a listing does not miss a file that another host has just replaced.
     if LINE not in os.listdir(history.directory):
-        newest = next(reversed(history.manifests.values()), None)
         return Line(_ANY, newest.host, "", newest.created) if newest else None
     with suppress(DamagedError, ValueError, TypeError, KeyError, RecursionError):
         values = json.loads(history.read_own(LINE))
         if values["format"] == FORMAT:
             return Line(*(str(values[key]) for key in ("token", "host", "images", "since", "after", "former")))
-    return Line("", f"an unknown host, because {LINE} cannot be read", "", "")
+    return Line("", f"an unknown host, because {LINE} cannot be read", "", newest.created if newest else timestamp())
 
 
 def continued(host: Hypervisor, history: History, state: VmState, take_over: bool = False) -> Line:
     """Return the line of a history once a VM with its UUID continues it. Raise OtherCopyError if it must not."""
     line, restored = read_line(history), state.record.get("restored", "")
-    own = Line(secrets.token_hex(8), host.connection.getHostname(), _images(host, state), max(timestamp(), restored))
+    own = Line(secrets.token_hex(8), own_hostname(), _images(host, state), max(timestamp(), restored))
     if line is None:
         return own
     newest, last = history.ids[-1], history.last_good()
     if restored > line.since:
         # A backup since the restore is that of an old copy.
-        return replace(own, after=newest if last and last.created > restored else "")
+        is_later = last is not None and last.created.rstrip("Z") > restored
+        return replace(own, since=restored, after=newest if is_later else "")
+    if line.host == host.connection.getHostname():
+        line = replace(line, host=own.host)
     is_new = state.record.get("created", "") > line.since
     tokens = {*state.record.get("backup_tokens", ()), *(() if is_new else [_ANY])}
     if line.token in tokens or (line.images == own.images and not is_new):
         return _followed(history, line, own, state.active)
-    if take_over or (line.former in tokens and state.active and line.host != own.host):
-        return replace(own, after=newest)
+    is_back = line.former in tokens and state.active and line.host != own.host
+    if is_back or take_over:
+        return replace(own, since=line.since if is_back else own.since, after=newest)
     raise OtherCopyError(
         f"VM '{state.name}' ({history.uuid}) does not descend from its backups in {history.target}, which belong to "
         f"a copy that was last seen on {printable(line.host[:200])}; if it is an old copy, remove it. If it is new and "
@@ -112,7 +121,24 @@ def _followed(history: History, line: Line, own: Line, is_active: bool) -> Line:
     last = history.last_good()
     # A copy that has stayed behind is stopped, and so is a spare one.
     is_doubtful = has_moved and (not is_active or (last is not None and last.consistency == STOPPED))
-    return replace(own, after=history.ids[-1] if is_doubtful else line.after, former="" if is_active else line.token)
+    after = history.ids[-1] if is_doubtful else line.after
+    return replace(own, since=line.since, after=after, former="" if is_active else line.token)
+
+
+def check_newest(history: History) -> list[str]:
+    """Raise ValidationError if the newest backup is known as that of another copy. Return a warning if it may be."""
+    line, newest = read_line(history), history.ids[-1]
+    if line is None or not line.after:
+        return []
+    if line.former:
+        copy = f"a copy on {printable(line.host[:200])} that has not run"
+        return [f"its backups after {line.after} are those of {copy}; if that is a spare one, restore an earlier one."]
+    if newest <= line.after:
+        raise ValidationError(
+            f"VM '{history.vm}': its newest backup may be that of another copy; set backup to the ID of the right one. "
+            f"The last ones are {', '.join(history.ids[-5:])}."
+        )
+    return []
 
 
 def local_line(host: Hypervisor, history: History) -> Line | None:
@@ -134,7 +160,7 @@ def _images(host: Hypervisor, state: VmState) -> str:
     """Return a digest of the images that a VM writes to. For shared storage, it is the same on all hosts."""
     identities, names = Identities(host), []
     for path in (identities.path(disk.image) for disk in named_images(state.config).disks if disk.written):
-        name = identities.shared(path) or f"{host.connection.getHostname()}:{identities.of(path)}"
+        name = identities.shared(path) or f"{own_hostname()}:{identities.of(path)}"
         names.append(f"{name} {_file_number(path)}")
     return sha256(os.fsencode("\n".join(sorted(names)))).hexdigest()
 

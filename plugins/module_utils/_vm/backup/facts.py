@@ -16,8 +16,9 @@ from .store import History, histories_in
 
 def named_histories(target: str, names: Sequence[str] | None, uuids: Sequence[str] = ()) -> list[History]:
     """Return the histories with backups of the VMs with these names or UUIDs, or of all VMs."""
-    found = (item for item in histories_in(target) if names is None or {item.vm, item.uuid} & {*names, *uuids})
-    return [history for history in found if history.ids]
+    histories, wanted = histories_in(target), {*(names or ()), *uuids}
+    found = [item for item in histories if (names is None or not wanted.isdisjoint((item.vm, item.uuid))) and item.ids]
+    return found or [item for item in histories if names and item.ids and item.last_name in wanted]
 
 
 def backup_facts(history: History, backup: str) -> dict[str, Any]:
@@ -57,7 +58,7 @@ def history_facts(history: History, with_backups: bool = True) -> dict[str, Any]
     """Return a VM with its last good backup, and the age of that in seconds."""
     last = history.last_good()
     return {
-        "name": printable(history.vm),
+        "name": printable(history.last_name),
         "uuid": history.uuid,
         "directory": history.directory,
         "last_good": last and last.id,

@@ -17,7 +17,7 @@ from .store import History
 def present_name(host: Hypervisor, history: History) -> str:
     """Return the name that the VM of some backups has on a host, or else that of its last backup."""
     domain = domain_with(host, history.uuid)
-    return history.vm if domain is None else str(domain.name())
+    return history.last_name if domain is None else str(domain.name())
 
 
 def histories_named(host: Hypervisor, spec: BackupSpec, name: str) -> list[History]:

@@ -46,7 +46,7 @@ def converge_backups(host: Hypervisor, spec: BackupSpec, dry_run: bool, report: 
     task = _Task(host, spec, dry_run, report)
     if spec.state == PRESENT and not spec.backup:
         if not dry_run:
-            remove_abandoned(host)
+            host.cached("abandoned backups", lambda: remove_abandoned(host))
             list_used_backups(host, spec.target)
         return after_repairs(host, spec, dry_run, task.back_up)
     if spec.state == RESTORED:
@@ -105,17 +105,14 @@ class _Task:
         host, spec, now = self._host, self._spec, datetime.now(timezone.utc)
         try:
             require_libnbd()
+            if recent := self._plan_recent(name, uuids):
+                return recent
             # Another task may be in the middle of an operation.
             with lock_vms(host, [name], self._dry_run):
                 found = require_vm(host, name)
-                uuids.append(found.domain.UUIDString())
+                uuids[:] = [found.domain.UUIDString()]
                 history = history_of(spec.target, name, uuids[0])
                 line, changes = self._descent(history, found.state)
-                last = line.last_backup(history)
-                if last and spec.older_than is not None and now - spec.older_than < last.time <= now:
-                    plan = plan_pruning(host, spec, history, line, None, self._report)
-                    is_busy = changes and (found.has_job or journal.interrupted_operations(found.state))
-                    return Plan(name, [] if is_busy else [*changes, *plan.changes], warnings=plan.warnings)
                 vm = VmSources(host, spec, name)
                 choices = [choose(host, spec, history, disk) for disk in vm.disks]
         except (KvmError, OSError) as error:
@@ -126,6 +123,23 @@ class _Task:
         plan = Plan(name) if is_protecting else plan_pruning(host, spec, history, line, expected, self._report)
         changes += [CreateBackup(name, spec, choices, self._report), *plan.changes]
         return Plan(name, changes, warnings=[*vm.warnings, *plan.warnings])
+
+    def _plan_recent(self, name: str, uuids: list[str]) -> Plan | None:
+        """Return the plan for a VM whose last backup is recent enough, or None. It does not wait for other tasks."""
+        host, spec, now = self._host, self._spec, datetime.now(timezone.utc)
+        if spec.older_than is None:
+            return None
+        found = require_vm(host, name)
+        uuids[:] = [found.domain.UUIDString()]
+        history = history_of(spec.target, name, uuids[0])
+        line, changes = self._descent(history, found.state)
+        last = line.last_backup(history)
+        if last is None or not now - spec.older_than < last.time <= now:
+            return None
+        if changes and (found.has_job or journal.interrupted_operations(found.state)):
+            return Plan(name)
+        plan = plan_pruning(host, spec, history, line, None, self._report)
+        return Plan(name, [*changes, *plan.changes], warnings=plan.warnings)
 
     def _descent(self, history: History, state: VmState) -> tuple[Line, list[Change]]:
         """Return the line of a VM, and the changes if another copy has had it. Raise OtherCopyError."""
@@ -232,7 +246,9 @@ class _Task:
 
     def _to_restore(self, name: str) -> tuple[str, History, str]:
         """Return the name of the restored VM, and its backup."""
-        (history,) = one_history(self._host, self._spec, name, self._spec.overwrite)
+        found = one_history(self._host, self._spec, name, self._spec.overwrite)
+        # A copy of the target can have the directories from before and after a rename.
+        history = max(found, key=lambda item: (self._spec.backup in item.ids, item.ids[-1]))
         backup = _chosen_backup(history, self._spec.backup)
         return self._spec.new_name or present_name(self._host, history), history, backup
 

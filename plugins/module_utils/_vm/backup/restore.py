@@ -50,13 +50,14 @@ from .definition import (
     set_variables,
     state_paths,
 )
+from .descent import check_newest
 from .descent_changes import ContinueAfterRestore
 from .manifest import TPM_FILES, VARIABLES, Manifest
 from .restore_changes import REPLACED, BootCopy, DefineRestored
 from .restore_disks import NewVolumes
 from .restore_layout import DiskLayout
 from .sources import data_disks
-from .spec import BackupSpec
+from .spec import LATEST, BackupSpec
 from .store import History
 
 _NOTE = "record new volumes of the restore"
@@ -81,6 +82,8 @@ class RestorePlanner:
             check_vm_name(self._name)
         except ValidationError as error:
             raise ValidationError(f"{str(error).rstrip('.')}, as new_name.") from error
+        if self._spec.backup in ("", LATEST) and not self._spec.boot:
+            self._plan.warnings += check_newest(self._history)
         domain = self._host.domain(self._name)
         state = None if domain is None else read_domain(status_of(domain))
         was_running = state is not None and _runs(state)
@@ -145,14 +148,19 @@ class RestorePlanner:
         """Write to the metadata of a definition where its data comes from."""
         write_originals(domain, {**({} if present is None else read_originals(present)), **self._new.originals})
         edit_metadata(domain, {"restored_from": self._origin} if is_whole else {})
-        edit_metadata(domain, {} if self._spec.new_name else {"restored": timestamp()})
+        edit_metadata(domain, {"restored": timestamp()} if self._is_same_vm(domain) else {})
+
+    def _is_same_vm(self, domain: Any) -> bool:
+        """Return whether a definition makes the VM the copy that continues these backups."""
+        is_whole = self._spec.disks is None or not self._spec.overwrite
+        return is_whole and domain.findtext("uuid") == self._history.uuid
 
     def _defined(self, domain: Any, *more: Any) -> list[Change]:
         """Return the changes that give the VM its definition, and make it the copy that continues its backups."""
         uuid = "" if self._spec.new_name else domain.findtext("uuid")
         owners = self._history.uuid, uuid if uuid != self._history.uuid else ""
         define = DefineRestored(self._name, self._manifest.id, owners, to_xml(domain), *more)
-        return [define, *([ContinueAfterRestore(self._name, self._history)] if uuid == self._history.uuid else [])]
+        return [define, *([ContinueAfterRestore(self._name, self._history)] if self._is_same_vm(domain) else [])]
 
     def _state_files(self, domain: Any) -> dict[str, bytes]:
         names = [name for name in (VARIABLES, *TPM_FILES) if name in self._manifest.files]
@@ -251,7 +259,7 @@ class RestorePlanner:
     def _stop(self, state: VmState, domain: Any) -> list[Change]:
         """Power off a VM, after a shutdown if it keeps one of its disks."""
         keeps_data = not set(map(source_of, data_disks(domain))).isdisjoint(map(source_of, data_disks(state.config)))
-        if keeps_data:
+        if keeps_data or self._layout.detached:
             return plan_power(self._name, state.power, "stopped", self._spec.timeout, force=True)
         return [PowerOff(self._name)] if state.active else []
 

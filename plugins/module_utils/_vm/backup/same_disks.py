@@ -63,4 +63,5 @@ def _was_made_for(node: Any, domain: Any) -> bool:
     record = read_metadata(domain)
     vms = (domain.findtext("name"), *record.get("former_names", ()))
     is_named = image_names(node)[0].startswith(tuple(f"{vm}-{Disk.name_at(node)}" for vm in vms))
-    return is_named and (has_user_alias(node) or "restored_from" in record)
+    is_unrecorded = "restored_from" in record and record.keys().isdisjoint(("restored", "original_images"))
+    return is_named and (has_user_alias(node) or is_unrecorded)

@@ -122,6 +122,12 @@ class History:
         return [name for name in names if re.fullmatch(ID, name)]
 
     @cached_property
+    def last_name(self) -> str:
+        """Return the name of the VM at its last backup. A directory whose images are in use keeps an earlier one."""
+        newest = self._read_manifest(self.ids[-1]) if self.ids else None
+        return newest.vm if isinstance(newest, Manifest) else self.vm
+
+    @cached_property
     def _read(self) -> Mapping[str, Manifest | DamagedError]:
         return {backup: self._read_manifest(backup) for backup in self.ids}
 

@@ -23,6 +23,7 @@ from ..._core.text import printable, to_json
 from ..._core.timeout import call_with_timeout
 from ..._storage.usage.gate import ImageInUse, unused
 from ..._storage.usage.in_use import ImageUse, read_image_use
+from .descent import own_hostname
 from .manifest import ID
 from .store import History, histories_in
 from .store_changes import replace_file
@@ -56,13 +57,13 @@ def _files(history: History, backups: Sequence[str]) -> list[str]:
     return [path for backup in backups for path in glob.glob(f"{glob.escape(history.directory)}/{backup}/*")]
 
 
-def _list_of(host: Hypervisor) -> str:
-    return f"used-by.{quote(host.connection.getHostname(), safe='')}.json"
+def _own_list() -> str:
+    return f"used-by.{quote(own_hostname(), safe='')}.json"
 
 
-def _listed_use(host: Hypervisor, history: History, backup: str) -> str:
+def _listed_use(history: History, backup: str) -> str:
     """Return why the list of another host keeps a backup, or ""."""
-    for name in sorted(set(os.listdir(history.directory)) - {_list_of(host)}):
+    for name in sorted(set(os.listdir(history.directory)) - {_own_list()}):
         if found := re.fullmatch(r"used-by\.(.+)\.json", name):
             try:
                 is_listed = backup in json.loads(history.read_own(name))["backups"]
@@ -80,14 +81,14 @@ def why_used(host: Hypervisor, history: History, backup: str) -> str:
     if isinstance(use, str):
         return f"its users are unknown, because {use}"
     reasons = (use.use_of(path, history.vm).reason.rstrip(".") for path in _files(history, [backup]))
-    return next(filter(None, reasons), "") or _listed_use(host, history, backup)
+    return next(filter(None, reasons), "") or _listed_use(history, backup)
 
 
 @contextmanager
 def unused_backups(host: Hypervisor, history: History, backups: Sequence[str]) -> Iterator[None]:
     """Run a block that takes backups from their place. Raise ImageInUse instead if one is in use."""
     for backup in backups:
-        if reason := _listed_use(host, history, backup):
+        if reason := _listed_use(history, backup):
             raise ImageInUse(f"backup {backup} was not changed: {reason}.")
     with unused(host, _files(history, backups), history.vm):
         yield
@@ -104,7 +105,7 @@ def list_used_backups(host: Hypervisor, target: str) -> None:
     for image in use.images_below(target):
         directory, backup = os.path.split(os.path.dirname(image))
         used.setdefault(directory, set()).update(re.findall(f"^{ID}$", backup))
-    name = _list_of(host)
+    name = _own_list()
     try:
         for history in histories_in(target):
             if backups := used.get(history.directory):

@@ -33,6 +33,7 @@ class Action(kvm_template.ActionModule):
         self._task: Any = SimpleNamespace(args=args, check_mode=check_mode, async_val=0)
         shell = SimpleNamespace(tmpdir="/remote/tmp", join_path=lambda *parts: "/".join(parts))
         self._connection: Any = SimpleNamespace(_shell=shell)
+        self._loader: Any = None
         self.module_results = module_results
         self.calls: list[dict[str, Any]] = []
         self.transfers: list[tuple[str, str]] = []
