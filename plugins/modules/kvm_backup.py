@@ -26,6 +26,7 @@ options:
     description:
       - Names of the VMs. Except for a new backup, a UUID selects one of several VMs that have had a name.
       - A task that overwrites or removes refuses such a name, unless the ID in O(backup) selects one of these VMs.
+        A VM only gets the backup of another one if that is selected by its UUID.
       - With O(state=verified) and O(state=pruned), the default is all VMs in the target.
     type: list
     elements: str

@@ -88,8 +88,8 @@ def _options(settings: Facts, target: str, uuids: Sequence[str]) -> dict[str, An
 def _listed(saved: Sequence[Saved]) -> list[str]:
     rows = []
     for item in saved:
-        vm, hosts = item.vm, ", ".join(host for host, _vm in item.copies) or "none"
+        vm, hosts = item.vm, ", ".join(host for host, _vm in item.copies)
         backups = (vm["last_good"] or "none", age_text(vm["age"]), len(vm["ids"]), vm["ids"][0])
-        rows.append((item.name, *backups, item.uuid, min(item.targets.values()), hosts))
+        rows.append((item.name, *backups, item.uuid, min(item.targets.values()), hosts or f"was on {item.last_host}"))
     header = ("VM", "LAST GOOD BACKUP", "AGE", "BACKUPS", "OLDEST", "UUID", "TARGET", "HOST")
     return table(header, rows) if rows else ["The targets have no backups."]

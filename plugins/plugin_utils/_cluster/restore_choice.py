@@ -79,6 +79,12 @@ class Restores:
         if not item.copies and any(other.copies for other in rivals):
             self._skip(item, f"{item.name}: {item.label} is not restored, because a later VM has its name")
             return
+        if self._is_foreign(item):
+            self.lines.append(
+                f"{item.name}: {item.label} is not restored, because its cluster {item.cluster} is not part of this "
+                "run; to restore it here, select it by its UUID"
+            )
+            return
         host, present = self._destination(item)
         if present and not (self._is_named(item) or self._overwrites or self._copy or present[1].get("incomplete")):
             other = "" if item.copies else f". It is another VM than {item.label}"
@@ -92,8 +98,21 @@ class Restores:
         replaced = f", in place of VM {present[1]['uuid']}" if present and self._overwrites else ""
         self.lines.append(
             f"{self._copy or item.name}: restore {self._backup or item.vm['ids'][-1]} of VM {item.uuid} from "
-            f"{item.targets[host]} on {host} in cluster {self._clusters[host]}{replaced}"
+            f"{item.targets[host]} on {host} in cluster {self._clusters[host]}{replaced or self._origin_note(item)}"
         )
+
+    def _is_foreign(self, item: Saved) -> bool:
+        """Return whether only a group selects a VM of a cluster that was not asked, and where it may still run."""
+        asked = {self._clusters[host] for host in self._cluster.play}
+        return not self._is_named(item) and item.cluster not in ("", *asked)
+
+    def _origin_note(self, item: Saved) -> str:
+        """Return what the user must know about a VM that returns."""
+        if item.copies or self._copy:
+            return ""
+        fleet = f", as a member of fleet {item.vm['fleet']}" if item.vm.get("fleet") else ""
+        unknown = f". It was on {item.last_host}, which is not in the inventory; make sure that it is not there"
+        return fleet + ("" if item.origin else unknown)
 
     def _skip(self, item: Saved, text: str) -> None:
         if item.uuid in self._words:

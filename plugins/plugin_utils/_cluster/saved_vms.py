@@ -37,10 +37,14 @@ class Saved:
         return str((self.copies[0][1] if self.copies else self.vm)["name"])
 
     @property
+    def last_host(self) -> str:
+        return str(self.origin or self.vm.get("host") or "an unknown host")
+
+    @property
     def label(self) -> str:
         """Return what tells the VM from others with its name."""
         hosts = " and ".join(host for host, _vm in self.copies)
-        place = f"on {hosts}" if hosts else f"was on {self.origin or self.vm.get('host') or 'an unknown host'}"
+        place = f"on {hosts}" if hosts else f"was on {self.last_host}"
         return f"{self.uuid} ({place}, backups until {self.vm['ids'][-1]})"
 
 

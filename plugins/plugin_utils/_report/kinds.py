@@ -112,7 +112,10 @@ KINDS = {
     "vm_agent_silent": Kind(WARNING, "vm", "Its guest agent does not answer.", "Check whether the guest hangs."),
     "vm_emulation": Kind(WARNING, "vm", "Is emulated, although its host has KVM.", "Change its domain type to kvm."),
     "backup_missing": Kind(
-        WARNING, "host", "Has VMs without a good backup: {vms}.", "Add them to kvm_backup_policies."
+        WARNING,
+        "host",
+        "Has VMs without a good backup: {vms}.",
+        "Add them to kvm_backup_policies, or read 'journalctl -t kvmops-backup'.",
     ),
     "backup_old": Kind(
         WARNING, "vm", "Age of its last good backup in days: {days}.", "Read 'journalctl -t kvmops-backup' on its host."

@@ -49,6 +49,7 @@ def test_present_vm_is_only_overwritten_with_the_backup_of_another_one_by_uuid(s
     message = saved.error(state="restored", overwrite=True)
 
     assert (f"{old} (backups until" in message, f"{new} (no backups, present)" in message) == (True, True)
+    assert "several VMs" in saved.error(state="restored", overwrite=True, backup=saved.ids()[0])
     assert f"of VM {old} for VM {new}" in " ".join(plan(saved.do(names=[old], state="restored", overwrite=True)))
     assert (saved.read(), saved.domain.UUIDString()) == (1, new)
 
@@ -85,9 +86,9 @@ def test_restore_in_place_keeps_the_administration(saved):
     assert (result.get("warnings"), bool(result["vm"].get("protected"))) == (None, False)
 
 
-def replace_disk(vm, target):
+def replace_disk(vm, target, image="new.qcow2"):
     vm.virsh("detach-disk", target, "--config")
-    vm.virsh("attach-disk", vm.image("new.qcow2"), target, "--subdriver=qcow2", "--config")
+    vm.virsh("attach-disk", vm.image(image), target, "--subdriver=qcow2", "--config")
     vm.write(9, target)
 
 
@@ -101,6 +102,15 @@ def test_new_disk_at_the_target_of_an_old_one(saved, options):
     for _count in range(2):
         saved.do(state="restored", overwrite=True, **options)
         assert (saved.read("vdb"), saved.read("vdc"), len(saved.config.findall("devices/disk"))) == (1, 9, 3)
+
+
+def test_new_disk_with_the_file_name_of_the_old_one(saved):
+    saved.define(disk(saved.image("system.qcow2")), disk(saved.image("data.qcow2"), "vdb"))
+    saved.back_up()
+    saved.sh("mkdir", f"{saved.directory}/other")
+    replace_disk(saved, "vdb", "other/data.qcow2")
+    saved.do(state="restored", overwrite=True)
+    assert (saved.read("vdb"), saved.read("vdc")) == (0, 9)
 
 
 def test_new_boot_disk_is_detached_and_kept(saved):

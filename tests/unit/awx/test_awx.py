@@ -132,6 +132,7 @@ def assert_job_templates(awx: FakeAwx) -> None:
     for name, data in JOB_TEMPLATES.items():
         (template,) = awx.find("job_templates", playbook=f"kvmops.datacenter.{name}", survey_enabled="True")
         assert template["credentials"] == [credential["id"]]
+        assert template["ask_limit_on_launch"] is not data.get("delegated", False)
         jsonschema.validate(template["survey_spec"], schema)
         assert [question["variable"] for question in template["survey_spec"]["spec"]] == list(data["survey"])
 

@@ -106,10 +106,19 @@ def continued(host: Hypervisor, history: History, state: VmState, take_over: boo
     is_back = line.former in tokens and state.active and line.host != own.host
     if is_back or take_over:
         return replace(own, since=line.since if is_back else own.since, after=newest)
-    raise OtherCopyError(
-        f"VM '{state.name}' ({history.uuid}) does not descend from its backups in {history.target}, which belong to "
-        f"a copy that was last seen on {printable(line.host[:200])}; if it is an old copy, remove it. If it is new and "
-        "empty, restore it with 'overwrite: true'. If it has the right data, back it up once with 'take_over: true'."
+    raise _refusal(history, state.name, "" if line.host == own.host else line.host)
+
+
+def _refusal(history: History, vm: str, other_host: str) -> OtherCopyError:
+    """A host cannot have two VMs with one UUID, so only another one can have a newer copy."""
+    cause = ", as after a revert with virsh, an undelete, or a new creation. If"
+    if other_host:
+        cause = f", which belong to a copy that was last seen on {printable(other_host[:200])}. If it is outdated, "
+        cause += "undefine it. If"
+    return OtherCopyError(
+        f"VM '{vm}' ({history.uuid}) does not descend from its backups in {history.target}{cause} it is empty, restore "
+        "it in place. If it has the right data, back it up once with kvm_backup_take_over=true, or take_over of "
+        "kvm_backup."
     )
 
 

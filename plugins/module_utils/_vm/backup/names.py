@@ -49,12 +49,15 @@ def one_history(host: Hypervisor, spec: BackupSpec, name: str, is_destructive: b
     """
     found = histories_named(host, spec, name)
     with_id = [history for history in found if spec.backup not in (LATEST, ALL) and spec.backup in history.ids]
-    if len(with_id) == 1:
+    domain = host.domain(name)
+    # Only a UUID confirms that a VM is to get the data of another one.
+    is_mixed = spec.overwrite and domain is not None and domain.UUIDString() not in (item.uuid for item in with_id)
+    if len(with_id) == 1 and not is_mixed:
         return with_id
     candidates = {item.uuid: f"backups until {item.ids[-1]}{_place(item)}" for item in with_id or found}
-    domain = host.domain(name)
     if found and is_destructive and domain is not None:
-        candidates[domain.UUIDString()] = f"{candidates.get(domain.UUIDString(), 'no backups')}, present"
+        missing = "not with this backup" if with_id else "no backups"
+        candidates[domain.UUIDString()] = f"{candidates.get(domain.UUIDString(), missing)}, present"
     if len(candidates) > 1:
         listed = ", ".join(f"{uuid} ({text})" for uuid, text in candidates.items())
         raise ValidationError(f"There have been several VMs '{name}': {listed}; set names to the UUID of the backups.")

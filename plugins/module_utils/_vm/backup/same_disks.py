@@ -55,7 +55,18 @@ def same_disks(saved: Any, present: Any) -> dict[str, Any]:
 def _share_an_image(old: Any, new: Any) -> bool:
     """A common backing image is not enough, because it can be the golden image of many disks."""
     before, now = (list(map(stem_of, image_names(node))) for node in (old, new))
-    return before[0] in now or now[0] in before
+    return (before[0] in now or now[0] in before) and not _is_namesake(old, new)
+
+
+def _is_namesake(old: Any, new: Any) -> bool:
+    """Return whether another tool has attached a file with the name of one that is still in its place."""
+    before, now = source_of(own_layers(old)[0]), [source_of(layer) for layer in layers_of(new)]
+    is_restored = not read_originals(new.getroottree().getroot()).keys().isdisjoint(map(stem_of, now))
+    paths = [path for path in (before, *now) if path.startswith("/") and os.path.exists(path)]
+    if has_user_alias(new) or is_restored or len(paths) != len(now) + 1:
+        return False
+    is_named_alike = stem_of(before) in map(stem_of, now)
+    return is_named_alike and not any(os.path.samefile(before, path) for path in now)
 
 
 def _was_made_for(node: Any, domain: Any) -> bool:

@@ -158,8 +158,14 @@ def test_two_clusters_have_a_name():
     assert restore_in_two_clusters(["h1"], select="all") == [("h1", "/t", "u-db")]
     with pytest.raises(ValidationError, match=r"several VMs 'db': u-other \(on k1.*u-db \(was on h1"):
         restore_in_two_clusters(["h1"], select="db", **OVERWRITE)
+    # The run is limited to the other cluster.
+    assert restore_in_two_clusters(select="on_h1", restore_host="k1", **OVERWRITE) == []
     with pytest.raises(ValidationError, match="db belongs to cluster h, where no host has read its backups"):
-        restore_in_two_clusters(select="on_h1", **OVERWRITE)
+        restore_in_two_clusters(select="u-db", **OVERWRITE)
+
+
+def test_plan_names_a_host_that_is_not_in_the_inventory():
+    assert "It was on gone, which is not in the inventory" in restore(select="old").notes[0]
 
 
 def test_lost_host_only_prevents_copies_within_a_quota():
