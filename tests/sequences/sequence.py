@@ -24,6 +24,8 @@ _FOCUS = {
         *("run_from_trash", "empty_trash"),
     ),
 }
+# Sequences on two hosts are short, so old copies need a focus of their own.
+_OLD_COPIES = ("create_vm", "back_up", "restore_beside_old_copy", "leave_old_copy", "back_up_old_copy")
 
 
 @dataclass(frozen=True)
@@ -65,7 +67,8 @@ class Runner:
     def run_seed(self, seed):
         rng = random.Random(seed)
         length = rng.randint(10, 30) if len(self.hosts) == 1 else rng.randint(6, 14)
-        return self.run(self._random_steps(rng, _FOCUS.get(seed % 5, ())), length)
+        focus = _OLD_COPIES if len(self.hosts) > 1 and seed % 5 == 3 else _FOCUS.get(seed % 5, ())
+        return self.run(self._random_steps(rng, focus), length)
 
     def _random_steps(self, rng, focus):
         """Each sequence prefers a few kinds of steps, so that it reaches states that need several of them.

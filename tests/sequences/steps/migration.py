@@ -34,8 +34,10 @@ def _migrate(world, source, vms, **selection):
     # QEMU appends the bitmaps of backups to its images, and GlusterFS shows their former size for another second.
     may_fail = any(vm.active and vm.uuid in world.histories for vm in vms)
     result = world.task(source, "kvm_migrate", options, bool(refusable), may_fail)
-    if not result and may_fail and "Could not reopen qcow2 layer: Bitmap" in world.log[-1]:
-        result = world.task(source, "kvm_migrate", options)
+    # QEMU frees the former bitmaps after it has written the new ones, so an image can grow twice.
+    for _attempt in range(2 * len(vms)):
+        if not result and may_fail and "Could not reopen qcow2 layer: Bitmap" in world.log[-1]:
+            result = world.task(source, "kvm_migrate", options, may_fail=True)
     require(result or refusable, "an ordinary task was refused")
     if not result:
         return
