@@ -48,6 +48,9 @@ def restore_beside_old_copy(world):
     world.fault = None
     restore_lost(world, history, backup, _leave(world, vm), "first")
     world.old_copies[vm.uuid].is_outdated = True
+    # The timer of a host runs soon after its boot.
+    if world.pick.chance(0.7):
+        back_up_old_copy(world)
 
 
 @step(6, _TWO)
