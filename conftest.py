@@ -25,8 +25,8 @@ def unload_collections() -> None:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add the options that select the hosts, and how Ansible runs."""
-    parser.addoption("--lab-inventory", default="inventories/lab", help="inventory of the lab hosts for the tests")
+    """Add the options that several directories use."""
+    parser.addoption("--fault-seed", type=int, default=0, help="seed of the moments at which runs are killed")
     for name, text in OPTIONS.items():
         parser.addoption(name, action="store_true", help=text)
 
@@ -40,6 +40,12 @@ def pytest_configure() -> None:
     unload_collections()
     _AnsibleCollectionFinder(paths=paths)._install()
     sys.path.insert(0, path)
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """With --dist=loadgroup, one worker runs all tests of a file, or of their own group, and so they use one lab."""
+    if not item.get_closest_marker("xdist_group"):
+        item.add_marker(pytest.mark.xdist_group(f"{item.path.parent.name}.{item.path.stem}"))
 
 
 def pytest_collection_finish() -> None:

@@ -14,8 +14,8 @@ from typing import Any
 
 import yaml
 
+from tools.files import tracked
 from tools.link import ROOT
-from tools.testing.sanity import tracked
 
 ACTION_GROUP = "kvm"
 # The roles manage VMs, and volumes are created with VMs and templates. Disks are moved on demand.

@@ -1,113 +1,121 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run all test stages, or the given ones. The last line shows how many tests passed and failed."""
+"""Run parts of the test suite. The last line shows how many tests passed and failed."""
 
 from __future__ import annotations
 
 import argparse
+import os
 import time
-from collections.abc import Callable, Sequence
-from pathlib import Path
+from collections.abc import Sequence
 
 from tools.link import ROOT, link_collection
-from tools.testing import lanes
+from tools.testing import results
+from tools.testing.parts import PARTS, TIERS, Part, worker_lab
+from tools.testing.results import Result
 from tools.testing.runner import Interrupted, Runner, ensure_output, signals_as_exceptions, signals_ignored
-from tools.testing.stages import EVERYTHING, LAST, NEEDS_LAB, OTHER_LAB, OWN_LAB, QUICK, STAGES
-from tools.testing.tally import Counts, Results, slowest
+from tools.testing.tally import Counts, of_junit
+from tools.testing.usage import coverage
+
+# Tests never use the default lab, which can be that of the demo.
+LAB = "kvmtest"
 
 
-def run_stage(name: str, runner: Runner, results: Results) -> None:
-    """Run a stage, and add its duration and counts to the results. An interrupted stage counts as failed."""
-    print(f"\n=== {name} {'=' * max(0, 90 - len(name))}", flush=True)
-    start = time.monotonic()
-    counts = Counts(0, [f"{name} was interrupted"])
+def stop_labs(part: Part, runner: Runner) -> Counts:
+    """Remove the labs of a part, also those that an earlier run has left."""
+    failed = []
+    for number in range(max(part.workers, 1) if part.uses_labs else 0):
+        name = worker_lab(runner.env["KVMOPS_LAB_NAME"], number)
+        if runner.run("lab-down", ["tests/lab/lab", "down"], {"KVMOPS_LAB_NAME": name}):
+            failed.append(f"the lab {name} cannot be stopped")
+    return Counts(0, failed)
+
+
+def run_pytest(name: str, part: Part, runner: Runner) -> Counts:
+    """Run the tests of a part. The arguments of the part override the defaults."""
+    junit, usage = runner.fresh(f"{name}.xml"), runner.fresh(f"{name}.usage")
+    workers = ["-n", str(part.workers), "--dist=loadgroup", "--max-worker-restart=0"]
+    command = ["pytest", *workers, "-m", part.markers, f"--junitxml={junit}", "-ra", "--durations=10"]
+    code = runner.run(name, [*command, *part.arguments.split()], {**part.environment, "KVMOPS_USAGE": str(usage)})
+    counts = of_junit([junit] if junit.exists() else []).with_exit(code, "pytest")
+    return counts + coverage(runner.root, part.covers, usage)
+
+
+def run_part(name: str, runner: Runner) -> None:
+    """Run a part on new labs, and save its result. An interrupted part counts as failed."""
+    print(f"\n=== {name} {'=' * (90 - len(name))}", flush=True)
+    part, file = PARTS[name], runner.fresh(f"{name}.json")
+    tree, commit, start = results.tree_of(runner.root), results.commit_of(runner.root), time.monotonic()
+    counts = Counts(0, ["interrupted"])
     try:
-        counts = STAGES[name](runner)
+        counts = stop_labs(part, runner) + run_pytest(name, part, runner)
     finally:
-        results[name] = (time.monotonic() - start, counts)
+        with signals_ignored():
+            ensure_output()
+            counts += stop_labs(part, runner)
+            if results.tree_of(runner.root) != tree:
+                # The result applies neither to the old nor to the new files.
+                tree = ""
+            results.save(file, Result(tree, commit, time.monotonic() - start, counts.passed, counts.failed))
 
 
-def run_stages(names: Sequence[str], runner: Runner, results: Results, after_each: Callable[[], None]) -> None:
-    """Run stages in order, even if some fail. If the lab did not start, stages that need it fail without running."""
-    for name in names:
-        if name in NEEDS_LAB and results.get("lab-up", (0.0, Counts()))[1].failed:
-            results[name] = (0.0, Counts(0, [f"{name} was not run: the lab did not start"]))
-        else:
-            run_stage(name, runner, results)
-        after_each()
+def last_result(name: str, runner: Runner) -> Result | None:
+    return results.load(runner.logs / f"{name}.json")
 
 
-def run_all(names: Sequence[str], runner: Runner) -> Results:
-    """Run stages, some of them in the background. The stage lab-down runs last, also after a signal."""
-    results: Results = {}
-    foreground, background = lanes.split(names)
-    first = [name for name in foreground if name not in (*OWN_LAB, *LAST, "lab-down")]
-    own_lab = [name for name in OWN_LAB if name in foreground]
-    # The background process runs this function too. It must not start another one, which would have the same log.
-    parallel = [name for name in own_lab if name in OTHER_LAB] if set(own_lab) - set(OTHER_LAB) else []
+def run_parts(names: Sequence[str], runner: Runner, resume: bool) -> Counts:
+    """Run parts in order, even if some fail, and return their counts."""
+    total = Counts()
     try:
-        with signals_as_exceptions(), lanes.background(background, runner, results) as show_output:
-            run_stages(first, runner, results, show_output)
-            with lanes.background(parallel, runner, results, "own-lab"):
-                run_stages(own_lab[len(parallel) :], runner, results, show_output)
-            run_stages([name for name in LAST if name in foreground], runner, results, show_output)
+        with signals_as_exceptions():
+            for name in names:
+                last = last_result(name, runner)
+                if resume and last and not last.failed and last.tree == results.tree_of(runner.root):
+                    print(f"{name} has passed with these files, and is skipped.", flush=True)
+                else:
+                    run_part(name, runner)
+                    last = last_result(name, runner)
+                assert last
+                total += Counts(last.passed, [f"{name}: {test}" for test in last.failed])
     except Interrupted as signal:
-        print(f"\nStopping: {signal}", flush=True)
-        results["signal"] = (0.0, Counts(0, [f"stopped by {signal}"]))
-    finally:
-        if "lab-down" in names:
-            with signals_ignored():
-                ensure_output()
-                run_stage("lab-down", runner, results)
-    return results
+        total += Counts(0, [f"stopped by {signal}"])
+    return total
 
 
-def report(results: Results) -> str:
-    """Return a table of the stages, the names of failed tests, and the line `N passed, M failed`."""
-    total = sum((counts for _seconds, counts in results.values()), Counts())
-    rows = [
-        f"{name:<17}{seconds:>9.1f} s{counts.passed:>8} passed{len(counts.failed):>6} failed"
-        for name, (seconds, counts) in results.items()
-    ]
-    failures = [f"FAILED {name}: {test}" for name, (_seconds, counts) in results.items() for test in counts.failed]
-    return "\n".join(["", *rows, *failures, f"{total.passed} passed, {len(total.failed)} failed"])
+def report(names: Sequence[str], runner: Runner, total: Counts) -> str:
+    """Return the last result of these parts, the failed tests of this run, and the line `N passed, M failed`."""
+    tree = results.tree_of(runner.root)
+    saved = {name: last_result(name, runner) for name in names}
+    rows = [results.row(name, result, tree) for name, result in saved.items()]
+    minutes = sum(result.seconds for result in saved.values() if result) / 60
+    failures = [f"FAILED {test}" for test in total.failed]
+    summary = f"{total.passed} passed, {len(total.failed)} failed"
+    return "\n".join(["", *rows, f"{'together':<35}{minutes:>6.1f} min", *failures, summary])
 
 
 def arguments() -> argparse.Namespace:
     """Parse the command line."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument(
-        "stages",
-        nargs="*",
-        metavar="STAGE",
-        help=f"one of {', '.join(STAGES)} (default: all except benchmarks, faults, and soak)",
-    )
-    parser.add_argument("--quick", action="store_true", help="only run the stages and tests of `make test`")
-    parser.add_argument(
-        "--background", type=Path, metavar="FILE", help="run with low priority, and write the results to a file"
-    )
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"one of {', '.join(PARTS)}; default: the tier")
+    parser.add_argument("--tier", choices=TIERS, help="the parts of this make target, which the result also lists")
+    parser.add_argument("--resume", action="store_true", help="skip the parts that have passed with the same files")
     options = parser.parse_args()
-    unknown = sorted(set(options.stages) - set(STAGES))
-    if unknown:
-        parser.error(f"unknown stage: {', '.join(unknown)}")
+    unknown = sorted(set(options.parts) - set(PARTS))
+    if unknown or not (options.parts or options.tier):
+        parser.error(f"unknown part '{', '.join(unknown)}'; choose from {', '.join(PARTS)}")
     return options
 
 
 def main() -> None:
     """Run the command line interface."""
     options = arguments()
-    runner = Runner(ROOT, link_collection(), lanes.niceness(options.stages) if options.background else 0, options.quick)
-    if not options.stages:
-        runner.usage.unlink(missing_ok=True)
-    start = time.time()
-    results = run_all(options.stages or (QUICK if options.quick else EVERYTHING), runner)
-    if options.background:
-        lanes.write(options.background, results)
-    else:
-        lines = slowest(file for file in runner.logs.glob("*.xml") if file.stat().st_mtime >= start)
-        print(*(["", "Slowest tests:", *lines] if lines else []), report(results), sep="\n", flush=True)
-    raise SystemExit(any(counts.failed for _seconds, counts in results.values()))
+    os.environ.setdefault("KVMOPS_LAB_NAME", LAB)
+    runner = Runner(ROOT, link_collection())
+    tier = list(TIERS.get(options.tier, ()))
+    total = run_parts(options.parts or tier, runner, options.resume)
+    print(report([*tier, *options.parts], runner, total), flush=True)
+    raise SystemExit(bool(total.failed))
 
 
 if __name__ == "__main__":

@@ -11,9 +11,8 @@ import pytest
 
 from tests.benchmarks.support import Table
 from tests.integration.support.fixtures import lab, post_copy_allowed, prepared_host, run_module
-from tests.integration.support.own_lab import pytest_configure
 
-__all__ = ["lab", "post_copy_allowed", "prepared_host", "pytest_configure", "run_module", "table"]
+__all__ = ["lab", "post_copy_allowed", "prepared_host", "run_module", "table"]
 
 RESULTS = Table()
 

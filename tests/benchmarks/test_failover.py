@@ -19,8 +19,7 @@ import pytest
 
 from tests.benchmarks.support import Table
 from tests.ha.support import SETTINGS, Cluster, DirectLab, eventually
-from tests.integration.support.lab import Lab
-from tests.onboarding.support import run_lab
+from tests.integration.support.lab import Lab, run_lab
 
 RUNS = int(os.environ.get("KVMOPS_FAILOVER_RUNS", "20"))
 HOMES = {f"guest{number}": f"h{number % 3 + 1}" for number in range(6)}

@@ -10,7 +10,6 @@ import random
 import pytest
 
 from tests.integration.support.fixtures import lab, name_prefix, post_copy_allowed, prepared_host, run_module
-from tests.integration.support.own_lab import pytest_configure
 from tests.integration.support.saved_modules import saved_modules
 
 __all__ = [
@@ -18,17 +17,11 @@ __all__ = [
     "name_prefix",
     "post_copy_allowed",
     "prepared_host",
-    "pytest_configure",
     "run_module",
     "saved_modules",
 ]
 
 
-def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add the option for other random moments."""
-    parser.addoption("--fault-seed", type=int, default=0, help="seed of the moments at which runs are killed")
-
-
 @pytest.fixture(autouse=True)
 def _seed_random(pytestconfig: pytest.Config) -> None:
-    random.seed(pytestconfig.getoption("fault_seed", 0))
+    random.seed(pytestconfig.getoption("fault_seed"))

@@ -61,8 +61,17 @@ def test_backup_at_each_step(saved, state):
     assert (count > 15, saved.do(state="verified")["changed"]) == (True, False)
 
 
-@pytest.mark.parametrize("step", ["virDomain.checkpointCreateXML", "virDomain.backupBegin", r"os\.rename"])
-@pytest.mark.parametrize("operation", ["backup", "snapshot"])
+@pytest.mark.parametrize(
+    ("operation", "step"),
+    [
+        ("backup", "virDomain.checkpointCreateXML"),
+        ("backup", "virDomain.backupBegin"),
+        ("backup", r"os\.rename"),
+        ("snapshot", "virDomain.checkpointCreateXML"),
+        pytest.param("snapshot", "virDomain.backupBegin", marks=pytest.mark.quick),
+        ("snapshot", r"os\.rename"),
+    ],
+)
 def test_backup_with_its_child_process(saved, step, operation):
     saved.create(state="running")
     saved.back_up()

@@ -21,7 +21,7 @@ from tests.faults.support.killing import Run
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import Lab
-from tests.integration.support.modules import Modules, inventory_path
+from tests.integration.support.modules import INVENTORY, Modules
 
 P = "t-change_killed-"
 # A guest of one sector, which prints a message and halts. It needs almost no CPU time.
@@ -113,15 +113,13 @@ def host(lab: Lab, run_module: Modules, prepared_host: str) -> Iterator[str]:
     remove_all(lab.libvirt(prepared_host), P)
 
 
-def test_kill_during_update_of_running_vms(
-    lab: Lab, run_module: Modules, host: str, pytestconfig: pytest.Config, tmp_path: Path
-) -> None:
+def test_kill_during_update_of_running_vms(lab: Lab, run_module: Modules, host: str, tmp_path: Path) -> None:
     def recreate() -> None:
         assert_success(run_module(host, "kvm_fleet", **fleet({"state": "absent", "remove_disks": True})))
         assert_success(run_module(host, "kvm_fleet", **fleet(BEFORE)))
 
     def update(delay: float | None = None) -> tuple[float, bool]:
-        run = Run(lab, inventory_path(pytestconfig), host, "kvm_fleet", fleet(AFTER), tmp_path)
+        run = Run(lab, str(INVENTORY), host, "kvm_fleet", fleet(AFTER), tmp_path)
         return run.kill_on_host() if delay is None else run.kill_on_host(delay)
 
     recreate()

@@ -16,7 +16,7 @@ from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.installer import installer
 from tests.integration.support.lab import Lab
-from tests.integration.support.modules import Modules, inventory_path
+from tests.integration.support.modules import INVENTORY, Modules
 
 __all__ = ["installer"]
 
@@ -38,10 +38,9 @@ def test_kill_during_installation(
     run_module: Modules,
     prepared_host: str,
     vm_options: dict[str, Any],
-    pytestconfig: pytest.Config,
     tmp_path: Path,
 ) -> None:
-    run = Run(lab, inventory_path(pytestconfig), prepared_host, "kvm_vm", vm_options, tmp_path)
+    run = Run(lab, str(INVENTORY), prepared_host, "kvm_vm", vm_options, tmp_path)
     remove_all(lab.libvirt(prepared_host), VM)
     duration, _killed = run.kill_on_host()
     for first, last in INTERVALS:

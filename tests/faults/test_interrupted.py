@@ -18,7 +18,7 @@ from tests.faults.support.killing import Run
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import Lab
-from tests.integration.support.modules import Modules, inventory_path
+from tests.integration.support.modules import INVENTORY, Modules
 
 P = "t-interrupted-"
 # A guest of one sector, which prints a message and halts. It needs almost no CPU time.
@@ -54,9 +54,9 @@ def host(lab: Lab, run_module: Modules, prepared_host: str) -> Iterator[str]:
 
 
 @pytest.fixture
-def prepare_run(lab: Lab, host: str, pytestconfig: pytest.Config, tmp_path: Path) -> PrepareRun:
+def prepare_run(lab: Lab, host: str, tmp_path: Path) -> PrepareRun:
     """Return a function that prepares a run of kvm_fleet that can be killed."""
-    return lambda defaults: Run(lab, inventory_path(pytestconfig), host, "kvm_fleet", fleet(defaults), tmp_path)
+    return lambda defaults: Run(lab, str(INVENTORY), host, "kvm_fleet", fleet(defaults), tmp_path)
 
 
 def remaining_objects(lab: Lab, host: str) -> tuple[dict[str, bool], list[str]]:
@@ -89,7 +89,9 @@ def test_kill_module_on_host(lab: Lab, run_module: Modules, host: str) -> None:
         check_recovery(lab, run_module, host, repeated, moment)
 
 
-@pytest.mark.parametrize("defaults", [PRESENT, ABSENT], ids=["present", "absent"])
+@pytest.mark.parametrize(
+    "defaults", [pytest.param(PRESENT, marks=pytest.mark.quick), ABSENT], ids=["present", "absent"]
+)
 def test_kill_ansible(
     lab: Lab, run_module: Modules, host: str, prepare_run: PrepareRun, defaults: dict[str, Any]
 ) -> None:

@@ -22,6 +22,7 @@ from typing import Any
 import libvirt
 import pytest
 
+from tests.harness.cases import marked
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import DIRTY, assert_success
 from tests.integration.support.lab import Lab
@@ -83,6 +84,7 @@ FAULTS: dict[str, tuple[Callable[[Lab, str], None], int]] = {
     "the destination loses its network": (cut_network, 1),
     "QEMU is killed on the destination": (kill_guest, 1),
 }
+ONE_OF_EACH_KIND = set(FAULTS) - {"libvirt is restarted on the destination", "the source loses power"}
 
 
 @pytest.fixture
@@ -164,7 +166,7 @@ def check_completed(lab: Lab, run_module: Modules, options: dict[str, Any], fold
     assert not assert_success(run_module(HOSTS[0], "kvm_migrate", **options))["changed"]
 
 
-@pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.parametrize("fault", marked(FAULTS, pytest.mark.quick, *ONE_OF_EACH_KIND))
 def test_fault_during_migration(lab: Lab, run_module: Modules, folder: str, fault: str) -> None:
     inject, index = FAULTS[fault]
     start(lab, folder, 32, libvirt.VIR_DOMAIN_START_PAUSED)

@@ -18,7 +18,7 @@ import pytest
 from tests.faults.support.killing import Run
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.lab import Lab
-from tests.integration.support.modules import Modules, inventory_path
+from tests.integration.support.modules import INVENTORY, Modules
 
 HOST = "h1"
 POOL = "t-transfer"
@@ -53,14 +53,17 @@ def freeze_in_transit(lab: Lab, ansible: subprocess.Popen[str]) -> list[int]:
 
 
 def test_kill_during_upload(
-    lab: Lab, run_module: Modules, pool: str, tmp_path: Path, pytestconfig: pytest.Config
+    lab: Lab,
+    run_module: Modules,
+    pool: str,
+    tmp_path: Path,
 ) -> None:
     large, small = tmp_path / "large", tmp_path / "small"
     large.write_bytes(random.randbytes(SIZE))
     small.write_bytes(b"small")
     large_volume: dict[str, Any] = {"name": f"{pool}-large", "pool": pool, "src": str(large)}
     small_volume: dict[str, Any] = {"name": f"{pool}-small", "pool": pool, "src": str(small)}
-    ansible = Run(lab, inventory_path(pytestconfig), HOST, "kvm_volume", large_volume, tmp_path).start()
+    ansible = Run(lab, str(INVENTORY), HOST, "kvm_volume", large_volume, tmp_path).start()
     workers = freeze_in_transit(lab, ansible)
     files = in_transit(lab)
     assert len(files) == 1

@@ -5,25 +5,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 import pytest
 
-from tests.faults.conftest import pytest_addoption
 from tests.ha.support import Cluster, new_lab
+from tests.integration.support.fixtures import disposable_lab
 from tests.integration.support.lab import Lab
 from tests.integration.support.saved_modules import saved_modules
 
-__all__ = ["pytest_addoption", "saved_modules"]
+__all__ = ["disposable_lab", "saved_modules"]
 
 
-@pytest.fixture(scope="session")
-def lab() -> Iterator[Lab]:
-    with new_lab() as started:
-        yield started
+@pytest.fixture(scope="package")
+def lab() -> Lab:
+    return new_lab()
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def cluster(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Cluster:
     """A cluster of three hosts with fencing and a template. Tests leave it healthy, and delete their guests."""
     created = Cluster(lab, tmp_path_factory.mktemp("ha"))

@@ -11,8 +11,8 @@ import re
 import shlex
 import subprocess
 import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -25,10 +25,10 @@ from kvmlab.cgroups import Group
 from tests.integration.playbooks.running import Run, run_playbook
 from tests.integration.support.fixtures import TEMPLATE, TINY, assert_success
 from tests.integration.support.guests import run_in_guest
-from tests.integration.support.lab import NAME, SSH, Lab
+from tests.integration.support.lab import NAME, SSH, Lab, run_lab
 from tests.integration.support.modules import Modules
 from tests.integration.support.vms import Vm
-from tests.onboarding.support import LAB_VARIABLES, commands, run_lab
+from tests.onboarding.support import LAB_VARIABLES, commands
 
 T = TypeVar("T")
 
@@ -66,16 +66,12 @@ class DirectLab(Lab):
         return lab_hosts.inside(SETTINGS.host(host), command)
 
 
-@contextmanager
-def new_lab() -> Iterator[Lab]:
-    """Replace the lab, and stop it at the end. With KVMOPS_KEEP_LAB=1, a running lab is used, and keeps running."""
-    keep = os.environ.get("KVMOPS_KEEP_LAB")
-    if not keep:
+def new_lab() -> Lab:
+    """Replace the lab. With KVMOPS_KEEP_LAB=1, a running lab is used."""
+    if not os.environ.get("KVMOPS_KEEP_LAB"):
         run_lab("down")
     run_lab("up")
-    yield DirectLab()
-    if not keep:
-        run_lab("down")
+    return DirectLab()
 
 
 class Cluster:

@@ -20,7 +20,7 @@ from tests.integration.support.access import (
     accounts,
     wrong_cells,
 )
-from tests.onboarding.support import run_lab
+from tests.integration.support.lab import run_lab
 
 NETWORK = f"{PREFIX}net"
 INSTALL = "apt-get update -qq; DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends"

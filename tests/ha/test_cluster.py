@@ -13,7 +13,7 @@ import pytest
 from tests.ha.cluster_setup import KEY, example, is_unchanged, runtime, state_of
 from tests.ha.support import Cluster, eventually, fence_device
 from tests.integration.support.job_templates import run_job_template
-from tests.onboarding.support import run_lab
+from tests.integration.support.lab import run_lab
 
 VM = "member01"
 
@@ -72,7 +72,6 @@ def test_a_wrong_key_and_a_duplicate_name_are_reported_and_repaired(cluster: Clu
     cluster.wait_until_healthy()
 
 
-@pytest.mark.soak
 @pytest.mark.usefixtures("guest")
 def test_a_fourth_host_joins_and_leaves_while_a_vm_runs(cluster: Cluster) -> None:
     run_lab("up", "--hosts=4")
@@ -99,7 +98,6 @@ def test_a_fourth_host_joins_and_leaves_while_a_vm_runs(cluster: Cluster) -> Non
     cluster.wait_until_healthy()
 
 
-@pytest.mark.soak
 @pytest.mark.usefixtures("guest")
 def test_timing_and_maintenance_change_while_a_vm_runs(cluster: Cluster) -> None:
     before, mode = (cluster.processes()[VM], cluster.boots()), "crm_attribute --query --quiet --name maintenance-mode"
@@ -119,14 +117,12 @@ def test_timing_and_maintenance_change_while_a_vm_runs(cluster: Cluster) -> None
     assert (cluster.processes()[VM], cluster.boots()) == before
 
 
-@pytest.mark.soak
 def test_a_limit_changes_no_members(cluster: Cluster) -> None:
     assert is_unchanged(cluster.play("ha", {}, "--limit=h2"))
     run = cluster.play("ha", example("kvm_ha_timeouts"), "--limit=h1,h2", code=2)
     assert "are not part of this run: h3" in run.failures()[0]
 
 
-@pytest.mark.soak
 def test_a_dead_device_is_reported_and_the_next_level_fences(cluster: Cluster) -> None:
     working, boot = fence_device("h3"), cluster.boots()["h3"]
     dead = {**working, "options": {**working["options"], "ipport": 9}}
@@ -141,7 +137,6 @@ def test_a_dead_device_is_reported_and_the_next_level_fences(cluster: Cluster) -
     cluster.wait_until_healthy()
 
 
-@pytest.mark.soak
 def test_the_drill_finds_the_bmc_of_another_machine(cluster: Cluster) -> None:
     run_lab("up", "--hosts=4")
     boots = cluster.boots()

@@ -15,9 +15,8 @@ import yaml
 from tests.ha.cluster_setup import KEY, example, is_unchanged, runtime, state_of
 from tests.ha.support import TIMEOUTS, Cluster, eventually, fence_device
 from tests.integration.playbooks.running import Run
-from tests.onboarding.support import run_lab
+from tests.integration.support.lab import run_lab
 
-pytestmark = pytest.mark.soak
 VM = "layout01"
 
 

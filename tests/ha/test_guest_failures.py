@@ -58,9 +58,7 @@ def test_killed_qemu_is_restarted_in_place_and_then_elsewhere(cluster: Cluster) 
     eventually(lambda: cluster.defined_on(NAME) == hosts[1:])
 
 
-@pytest.mark.parametrize(
-    "changes", [{}, pytest.param({"on_crash": "preserve"}, marks=pytest.mark.soak)], ids=["documented", "preserve"]
-)
+@pytest.mark.parametrize("changes", [{}, {"on_crash": "preserve"}], ids=["documented", "preserve"])
 def test_kernel_panic_restarts_the_vm(cluster: Cluster, changes: dict[str, Any]) -> None:
     (example,) = yaml.safe_load(examples("ha-failures.md")[0])["kvm_vms"]
     options = {**example, **changes, "name": NAME, "ha": OFTEN}

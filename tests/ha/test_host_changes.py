@@ -15,8 +15,8 @@ import yaml
 from tests.ha.cluster_setup import is_unchanged, runtime
 from tests.ha.support import Cluster
 from tests.integration.support.fixtures import assert_success
+from tests.integration.support.lab import run_lab
 from tests.integration.support.modules import Modules
-from tests.onboarding.support import run_lab
 
 VM = "change01"
 OLD, NEW = "10.77.0.13", "10.77.0.23"
@@ -107,7 +107,6 @@ def onboarded(cluster: Cluster, tmp_path: Path) -> Iterator[Cluster]:
     cluster.set_up()
 
 
-@pytest.mark.soak
 def test_the_documented_steps_change_the_address_while_a_vm_runs(onboarded: Cluster) -> None:
     hosts, maintenance = onboarded, {"kvm_maintenance_host": "h3"}
     hosts.create(VM, "h3")

@@ -14,7 +14,8 @@ import pytest
 from tests.ha.support import Cluster, eventually
 from tests.ha.witness import Writer, duplicates, fencings
 from tests.integration.support.job_templates import run_job_template
-from tests.onboarding.support import commands, run_lab
+from tests.integration.support.lab import run_lab
+from tests.onboarding.support import commands
 
 NAME = "writer"
 
@@ -60,7 +61,6 @@ def test_restart_and_crash_of_libvirtd_do_not_affect_vms(cluster: Cluster, write
     assert (cluster.processes(), cluster.failures()) == (before, [])
 
 
-@pytest.mark.soak
 def test_upgrade_of_libvirt_does_not_affect_vms(cluster: Cluster, writer: Writer) -> None:
     before, host = cluster.processes(), writer.host
     daemon = cluster.shell(host, "pidof libvirtd")
@@ -81,7 +81,6 @@ def test_restart_of_corosync_migrates_vms(cluster: Cluster, writer: Writer) -> N
     assert (cluster.boots(), writer.sector(1).split()[0], cluster.failures()) == (boots, boot_id, [])
 
 
-@pytest.mark.soak
 def test_crash_of_corosync_causes_fencing(cluster: Cluster, writer: Writer) -> None:
     host = writer.host
     before = fencings(cluster, host)
@@ -109,7 +108,6 @@ def test_drill_refuses_and_check_mode_fails_nothing(cluster: Cluster, writer: Wr
     assert cluster.processes() == before
 
 
-@pytest.mark.soak
 def test_drill_refuses_a_dead_fence_device(cluster: Cluster, writer: Writer) -> None:
     before = cluster.processes()
     variables = {"kvm_drill_failure": "qemu", "kvm_drill_vm": writer.name, "kvm_drill_force": True}
@@ -122,6 +120,7 @@ def test_drill_refuses_a_dead_fence_device(cluster: Cluster, writer: Writer) -> 
     assert cluster.processes() == before
 
 
+@pytest.mark.quick
 def test_power_loss_in_a_drill(cluster: Cluster, writer: Writer, linux: str, tmp_path: Path) -> None:
     host, report = writer.host, tmp_path / "report.md"
     answers = {"kvm_drill_failure": "power", "kvm_drill_host": host, "kvm_drill_force": "true"}
@@ -135,7 +134,6 @@ def test_power_loss_in_a_drill(cluster: Cluster, writer: Writer, linux: str, tmp
         assert text in report.read_text()
 
 
-@pytest.mark.soak
 def test_documented_drill(cluster: Cluster, writer: Writer, tmp_path: Path) -> None:
     (drill,) = commands("drill.md")
     _program, _option, _inventory, playbook, *options = drill.split()
@@ -148,7 +146,6 @@ def test_documented_drill(cluster: Cluster, writer: Writer, tmp_path: Path) -> N
     assert writer.is_locked()
 
 
-@pytest.mark.soak
 def test_link_and_qemu_in_a_drill(cluster: Cluster, writer: Writer, linux: str) -> None:
     host = writer.host
     assert phases(cluster.drill(failure="qemu", vm=linux)) == ["detected", "started", "answered"]
@@ -160,7 +157,6 @@ def test_link_and_qemu_in_a_drill(cluster: Cluster, writer: Writer, linux: str) 
     assert set(phases(long)) == {"detected", "fenced", "started", "answered", "returned"}
 
 
-@pytest.mark.soak
 def test_drill_reports_a_slow_recovery(cluster: Cluster, writer: Writer, tmp_path: Path) -> None:
     before, report = cluster.processes(), tmp_path / "report.md"
     variables = {"failure": "qemu", "vm": writer.name, "force": True, "timeout": 0, "report": str(report)}
@@ -184,7 +180,6 @@ def test_vm_leaves_a_host_that_has_lost_the_storage(cluster: Cluster, writer: Wr
     cluster.shell(host, "crm_resource --cleanup")
 
 
-@pytest.mark.soak
 def test_vm_starts_again_after_all_hosts_have_lost_the_storage(cluster: Cluster, writer: Writer) -> None:
     boots = cluster.boots()
     with duplicates(cluster) as twice:

@@ -13,7 +13,7 @@ import pytest
 
 from tests.ha.support import TIMEOUTS, Cluster, eventually
 from tests.ha.witness import Writer, duplicates, fencings
-from tests.onboarding.support import run_lab
+from tests.integration.support.lab import run_lab
 
 
 @pytest.fixture(scope="module")

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from tests.ha.support import eventually
 from tests.ha.test_vms import BLANK, HA
-from tests.onboarding.support import run_lab
+from tests.integration.support.lab import run_lab
 
 NETWORK = {"name": "planned", "mode": "isolated"}
 

@@ -13,7 +13,7 @@ import pytest
 from tests.ha.cluster_setup import KEY, is_unchanged, state_of
 from tests.ha.support import GUEST, Cluster, eventually
 from tests.ha.witness import fencings
-from tests.onboarding.support import run_lab
+from tests.integration.support.lab import run_lab
 
 NAMES = ("kept", "deleted", "plain")
 BLANK: dict[str, Any] = {"memory": "32MiB", "pool": "shared", "disks": [{"name": "root", "size": "1MiB"}], "nics": []}

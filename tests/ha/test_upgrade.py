@@ -19,8 +19,9 @@ from tests.ha.cluster_setup import is_unchanged
 from tests.ha.support import SETTINGS, eventually
 from tests.ha.witness import Writer, fencings
 from tests.integration.playbooks.running import ANSIBLE, ROOT
+from tests.integration.support.lab import run_lab
 from tests.integration.support.updates import BLOCK, BLOCKED, HOOK, PREFIX, RECORD, WANTS_REBOOT, update_source
-from tests.onboarding.support import examples, run_lab
+from tests.onboarding.support import examples
 from tools.pages import commands
 
 CHECK, UPGRADE, SELECTED = commands("host-updates.md", "ansible-playbook -i INVENTORY kvmops.datacenter.")

@@ -17,8 +17,9 @@ from tests.ha.support import Cluster, eventually
 from tests.integration.playbooks.running import run_playbook
 from tests.integration.support.disks import state_digests
 from tests.integration.support.guests import run_in_guest
+from tests.integration.support.lab import run_lab
 from tests.integration.support.vms import Vm, plan
-from tests.onboarding.support import examples, run_lab
+from tests.onboarding.support import examples
 
 NAMES = ("db01", "web01", "web02")
 # A VM without an operating system, which needs no time to boot.
@@ -63,6 +64,7 @@ def error_of(cluster: Cluster, host: str, module: str, **options: Any) -> str:
     return str(result["msg"])
 
 
+@pytest.mark.quick
 def test_a_running_vm_joins_and_leaves_without_a_restart(cluster: Cluster) -> None:
     vm = on(cluster, "h3")
     vm.ensure(**BLANK, state="running", autostart=True)
@@ -193,7 +195,6 @@ def test_maintenance_of_a_host_with_a_reboot(cluster: Cluster) -> None:
     assert run_in_guest(on(cluster, "h3"), "ls /dev/alive").strip() == "/dev/alive"
 
 
-@pytest.mark.soak
 def test_example_of_the_page(cluster: Cluster) -> None:
     vms = [{**vm, "host": "h1"} for vm in yaml.safe_load(examples("high-availability.md")[0])["kvm_vms"]]
     variables = {"kvm_vms": vms, "kvm_vm_defaults": {**BLANK, "state": "running"}}
@@ -204,7 +205,7 @@ def test_example_of_the_page(cluster: Cluster) -> None:
     assert not any(cluster.play("provision", variables).changed.values())
 
 
-@pytest.mark.soak
+@pytest.mark.quick
 def test_examples_of_the_modules(cluster: Cluster) -> None:
     cluster.run("h1", "kvm_fleet", vms=[{"name": name} for name in NAMES], defaults={**BLANK, "state": "running"})
     tasks = [task for module in (kvm_ha, kvm_ha_host, kvm_ha_info) for task in yaml.safe_load(module.EXAMPLES)]
@@ -215,7 +216,6 @@ def test_examples_of_the_modules(cluster: Cluster) -> None:
     assert sorted(host for name in NAMES for host in cluster.running_on(name)) == ["h1", "h2", "h3"]
 
 
-@pytest.mark.soak
 def test_start_order_priority_and_maintenance(cluster: Cluster) -> None:
     vms = [{"name": name, "ha": {**HA, "start_after": NAMES[index + 1 :]}} for index, name in enumerate(NAMES)]
     cluster.run("h1", "kvm_fleet", vms=vms, defaults=BLANK)
@@ -248,7 +248,6 @@ def started_at(pid: int) -> int:
     return int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[19])
 
 
-@pytest.mark.soak
 def test_firmware_variables_and_tpm_state_follow_the_vm(cluster: Cluster) -> None:
     on(cluster, "h1").ensure(**{**BLANK, "memory": "128MiB"}, firmware="efi", tpm={}, state="running", ha=HA)
     cluster.run("h1", "kvm_ha", vm="db01", state="stopped")
@@ -265,7 +264,6 @@ def test_firmware_variables_and_tpm_state_follow_the_vm(cluster: Cluster) -> Non
     assert cluster.shell("h1", "find /var/lib/libvirt -name 'db01*.fd' -o -name '*.permall'") == ""
 
 
-@pytest.mark.soak
 def test_host_is_lost_while_it_changes_a_vm(cluster: Cluster) -> None:
     interrupt_shutdown(cluster)
     cluster.shell("h1", "pcs cluster stop")
@@ -286,7 +284,6 @@ def test_host_is_lost_while_it_changes_a_vm(cluster: Cluster) -> None:
     check_state(cluster, "running", host)
 
 
-@pytest.mark.soak
 def test_a_held_vm_that_has_left_its_host_is_not_started_again(cluster: Cluster) -> None:
     """This is the state after a task that was killed just after its migration."""
     interrupt_shutdown(cluster)

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A short run of the playbook site. It requires the options --oldest-ansible, --archive, and --become of pytest."""
+"""A short run of the playbook site with the oldest ansible-core, from the archive, and with become."""
 
 from __future__ import annotations
 
@@ -15,6 +15,8 @@ from tests.integration.playbooks.running import ROOT, run_playbook
 from tests.integration.playbooks.test_site import DATACENTER, PREFIX, clean, vm_hosts
 from tests.integration.support.lab import Lab
 from tools.bootstrap import OLDEST_REQUIREMENTS
+
+pytestmark = pytest.mark.quick
 
 SHOW = "printenv SUDO_USER; echo {{ ansible_version.full }} {{ lookup('config', 'COLLECTIONS_PATHS') | join(':') }}"
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 from tests.integration.support.cpu_time import fake_cpu_time
 from tests.integration.support.fixtures import lab, name_prefix, post_copy_allowed, prepared_host, run_module
 from tests.integration.support.inventories import run_ansible
-from tests.integration.support.own_lab import pytest_configure
 from tests.integration.support.saved_modules import saved_modules
 from tests.integration.support.vms import vm
 
@@ -18,7 +17,6 @@ __all__ = [
     "name_prefix",
     "post_copy_allowed",
     "prepared_host",
-    "pytest_configure",
     "run_ansible",
     "run_module",
     "saved_modules",

@@ -7,10 +7,25 @@ import json
 import os
 import subprocess
 
+import pytest
+
 from kvmlab.keys import HOST_KEY
 from kvmlab.settings import Lab
 from tests.integration.playbooks.running import ANSIBLE, INVENTORY
-from tools.testing.stages import LABS
+from tests.integration.support.lab import run_lab
+
+LABS = ("kvmopsfirst", "kvmopssecond")
+
+
+@pytest.fixture(autouse=True)
+def labs(monkeypatch):
+    for name in LABS:
+        monkeypatch.setenv("KVMOPS_LAB_NAME", name)
+        run_lab("up", "--hosts=1")
+    yield
+    for name in LABS:
+        monkeypatch.setenv("KVMOPS_LAB_NAME", name)
+        run_lab("down")
 
 
 def test_labs_do_not_share_ssh_connections(tmp_path):

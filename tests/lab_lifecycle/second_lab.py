@@ -77,7 +77,7 @@ def remaining_resources() -> dict[str, list[str]]:
         "namespaces": sorted(path.name for path in Path("/run/netns").glob(f"{NAME}-*")),
         "links": [name for name in os.listdir("/sys/class/net") if name.startswith(("mgmt", "stor", "br-mgmt"))],
         "cgroups": [str(path) for path in Path("/sys/fs/cgroup").glob(f"**/{NAME}-lab")],
-        "runtime": [str(path) for path in Path("/run").glob(f"{NAME}-*")],
+        "runtime": [str(path) for path in Path("/run").glob(f"{NAME}-*/*")],
         "disks": [str(path) for path in Path(f"/var/lib/{NAME}-lab").glob("hosts/*")],
     }
     return {resource_type: names for resource_type, names in resources.items() if names}

@@ -5,23 +5,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 import pytest
 import yaml
 
-from tests.faults.conftest import pytest_addoption
-from tests.integration.support.lab import NAME, SSH, Lab
+from tests.integration.support.fixtures import disposable_lab
+from tests.integration.support.lab import NAME, SSH, Lab, run_lab
 from tests.integration.support.modules import Modules
 from tests.integration.support.saved_modules import saved_modules
 from tests.networks.support import Hosts, switch
-from tests.onboarding.support import LAB_VARIABLES, run_lab
+from tests.onboarding.support import LAB_VARIABLES
 
-__all__ = ["pytest_addoption", "saved_modules"]
+__all__ = ["disposable_lab", "saved_modules"]
 
 
-@pytest.fixture(scope="session")
-def lab() -> Iterator[Lab]:
+@pytest.fixture(scope="package")
+def lab() -> Lab:
     """A new lab whose hosts have the spare NIC eth2. Its switch ports, such as trunk-h1, pass all VLANs."""
     run_lab("down")
     run_lab("up")
@@ -31,11 +29,10 @@ def lab() -> Iterator[Lab]:
             f"link add trunk-{host} type veth peer name eth2 netns {NAME}-{host}",
             f"link set trunk-{host} master trunk mtu 9216 up",
         )
-    yield Lab()
-    run_lab("down")
+    return Lab()
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def hosts(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Hosts:
     inventory = tmp_path_factory.mktemp("networks") / "hosts.yml"
     connection = {"ansible_ssh_common_args": f"-F {SSH}_config", "ansible_control_path_dir": f"/run/{NAME}-lab/ansible"}

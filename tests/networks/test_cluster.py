@@ -80,6 +80,7 @@ def test_bonds_are_refused_if_the_kernel_lacks_them(hosts: Hosts) -> None:
     assert ("the kernel does not support bonds" in result.get("msg", "")) == lacks_bonds
 
 
+@pytest.mark.quick
 def test_check_mode_predicts_the_changes(hosts: Hosts, original: dict[str, Any]) -> None:
     hosts.shell("h2", "dpkg --remove netplan.io && mkdir -p /etc/netplan")
     predicted = hosts.play(USER_SPACE, *CHECK)

@@ -14,8 +14,8 @@ import pytest
 
 from tests.integration.playbooks.running import ROOT
 from tests.integration.support.fixtures import assert_success
+from tests.integration.support.lab import run_lab
 from tests.networks.support import MODULE, SHARED_NIC, STATE, Hosts, absent, eventually, switch
-from tests.onboarding.support import run_lab
 
 (LAN,) = SHARED_NIC["kvm_cluster_networks"]
 SPARE = {"name": "spare", "uplink": "eth2"}
@@ -29,6 +29,7 @@ def console(host: str, script: str) -> str:
     return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False).stdout
 
 
+@pytest.mark.quick
 def test_wrong_address_is_rolled_back_and_stops_the_other_hosts(hosts: Hosts) -> None:
     before = {host: hosts.state(host) for host in hosts.lab.hosts}
     wrong = {**LAN, "addresses": {host: f"10.77.0.9{host[1]}/24" for host in before}}

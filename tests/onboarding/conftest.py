@@ -14,27 +14,30 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.faults.conftest import pytest_addoption
 from tests.integration.playbooks.running import INVENTORY
-from tests.integration.support.fixtures import TINY
+from tests.integration.support.fixtures import TINY, disposable_lab
 from tests.integration.support.modules import Modules
 from tests.integration.support.saved_modules import saved_archives
-from tests.onboarding.support import LAB_VARIABLES, Cluster, bare_lab, commands, examples, run_lab
+from tests.onboarding.support import LAB_VARIABLES, Cluster, bare_lab, commands, examples
 
-__all__ = ["pytest_addoption"]
+__all__ = ["disposable_lab"]
 
 
-@pytest.fixture(scope="session", autouse=True)
-def _session(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+@pytest.fixture(scope="package", autouse=True)
+def _archives(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     with saved_archives(tmp_path_factory):
         yield
-    run_lab("down")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Cluster:
-    """The result of all steps in docs/three-hosts.md. The tiny guest of the lab replaces the cloud image."""
-    cluster = Cluster(tmp_path_factory.mktemp("home"), bare_lab())
+    """The result of all steps in docs/three-hosts.md. The tiny guest of the lab replaces the cloud image.
+
+    h1 has Debian 12, so the VM migrates to a newer release.
+    """
+    with pytest.MonkeyPatch.context() as environment:
+        environment.setenv("KVMOPS_LAB_RELEASE", "12,13")
+        cluster = Cluster(tmp_path_factory.mktemp("home"), bare_lab())
     (inventory,) = examples("three-hosts.md")
     cluster.inventory.write_text(inventory)
     key = "/var/lib/kvmops-lab/id_ed25519.pub"
@@ -60,7 +63,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Cluster:
     return cluster
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def run_module(cluster: Cluster) -> Modules:
     """Run a module on a host of the cluster."""
     assert cluster.lab.hosts

@@ -13,7 +13,7 @@ from typing import Any
 from tests.ha.support import Cluster, DirectLab
 from tests.integration.playbooks.running import Run
 from tests.integration.support.fixtures import DIRTY
-from tests.onboarding.support import run_lab
+from tests.integration.support.lab import run_lab
 
 HOSTS = ("h1", "h2")
 _DISK = [{"name": "root", "size": "4MiB", "cache": "writeback"}]

@@ -17,7 +17,7 @@ from typing import Any
 import yaml
 
 from tests.integration.playbooks.running import ANSIBLE, ROOT
-from tests.integration.support.lab import SSH, Lab
+from tests.integration.support.lab import SSH, Lab, run_lab
 from tests.integration.support.saved_modules import add_user, save_bytecode
 from tools import pages
 
@@ -27,10 +27,6 @@ LAB_VARIABLES = {
 }
 UNCHANGED = {"h1": 0, "h2": 0, "h3": 0}
 VM = "web01"
-
-
-def run_lab(*arguments: str) -> None:
-    subprocess.run([ROOT / "tests/lab/lab", *arguments], check=True, stdin=subprocess.DEVNULL)
 
 
 def bare_lab(count: int = 3) -> Lab:

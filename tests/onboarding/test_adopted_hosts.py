@@ -17,10 +17,10 @@ import yaml
 from tests.integration.modules.test_vm_adoption import FOREIGN
 from tests.integration.support.fixtures import TINY
 from tests.integration.support.guests import run_in_guest
-from tests.integration.support.lab import Lab
+from tests.integration.support.lab import Lab, run_lab
 from tests.integration.support.vms import Vm
 from tests.onboarding import programs
-from tests.onboarding.support import LAB_VARIABLES, Cluster, bare_lab, commands, examples, run_lab, shell
+from tests.onboarding.support import LAB_VARIABLES, Cluster, bare_lab, commands, examples, shell
 
 ADOPT, SITE, ONBOARD, PREVIEW = commands("adopt.md")
 INSTALL_HOOKS, READ_JOURNAL = commands("hooks.md")

@@ -9,6 +9,7 @@ import re
 import subprocess
 from itertools import permutations
 
+import pytest
 import yaml
 
 from tests.integration.playbooks.running import Run, run_playbook
@@ -58,6 +59,7 @@ def metrics(lab: Lab, host: str, port: int) -> str:
     return lab.exec("h2", "python3", "-c", script)
 
 
+@pytest.mark.quick
 def test_user_can_log_in_to_the_migrated_guest(cluster: Cluster) -> None:
     assert cluster.vm_host() == "h3"
     (address,) = re.findall(r"192\.168\.122\.\d+", shell(cluster.lab, "h3", f"virsh domifaddr {VM} --source agent"))
@@ -135,6 +137,7 @@ def test_completed_rotation(cluster: Cluster, run_module: Modules) -> None:
     assert (job.code, job.changed) == (0, UNCHANGED), job.output
 
 
+@pytest.mark.quick
 def test_retire(cluster: Cluster, run_module: Modules) -> None:
     lab = cluster.lab
     shell(lab, "h3", "cp -a /etc/pki /root/pki")

@@ -19,7 +19,8 @@ import pytest
 from kvmlab.cgroups import Group
 from kvmlab.settings import Lab as LabSettings
 from tests.integration.playbooks.running import ANSIBLE, ROOT, run_playbook
-from tests.onboarding.support import LAB_VARIABLES, bare_lab, run_lab, shell
+from tests.integration.support.lab import run_lab
+from tests.onboarding.support import LAB_VARIABLES, bare_lab, shell
 
 ONBOARD = "kvmops.datacenter.onboard"
 HOST = LabSettings.from_environment(os.environ).host("h1")

@@ -20,9 +20,10 @@ import yaml
 from tests.ha.support import DirectLab, eventually
 from tests.integration.support.fixtures import TINY
 from tests.integration.support.job_templates import run_job_template
+from tests.integration.support.lab import run_lab
 from tests.integration.support.registration import HOME, REMOVE_RECEIVER, Project, texts
 from tests.integration.support.saved_modules import add_user, save_bytecode
-from tests.onboarding.support import commands, run_lab, shell
+from tests.onboarding.support import commands, shell
 
 INVITE, SAVE, LIST, SHOW_KEY, APPROVE, REJECT, INVITATIONS, REVOKE, LOG = commands("register-hosts.md")
 HOST_KEY = "/etc/ssh/ssh_host_ed25519_key"

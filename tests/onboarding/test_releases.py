@@ -22,8 +22,8 @@ from tests.integration.playbooks.running import INVENTORY, run_playbook
 from tests.integration.playbooks.test_deprecated import PLAYBOOK, VARIABLES
 from tests.integration.support import modules
 from tests.integration.support.fixtures import TINY
+from tests.integration.support.lab import run_lab
 from tests.integration.support.saved_modules import save_bytecode
-from tests.onboarding.support import run_lab
 from tools.releases import export, releases
 
 LAB = yaml.safe_load((INVENTORY.parent / "group_vars/kvm_hosts.yml").read_text())

@@ -5,12 +5,13 @@
 
 import pytest
 
+from tests.integration.support.fixtures import disposable_lab
 from tests.integration.support.saved_modules import saved_archives
-from tests.onboarding.support import run_lab
+
+__all__ = ["disposable_lab"]
 
 
-@pytest.fixture(scope="session", autouse=True)
-def _session(tmp_path_factory):
+@pytest.fixture(scope="package", autouse=True)
+def _archives(tmp_path_factory):
     with saved_archives(tmp_path_factory):
         yield
-    run_lab("down")

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.harness.cases import marked
 from tests.integration.support.fixtures import lab
 from tests.integration.support.lab import Lab
 from tests.property.private_host import PrivateHost
@@ -26,10 +27,11 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Parametrize tests with the seeds of their cases."""
     if "seed" in metafunc.fixturenames:
         seed, count = metafunc.config.getoption("seed"), metafunc.config.getoption("cases")
-        metafunc.parametrize("seed", range(count) if seed is None else [seed])
+        seeds = range(count) if seed is None else [seed]
+        metafunc.parametrize("seed", marked(seeds, pytest.mark.quick, *seeds[:5]))
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def private_host(lab: Lab) -> Iterator[PrivateHost]:
     """A separate libvirtd on a lab host."""
     host = PrivateHost(lab, ["tests.property.on_host.cases"])

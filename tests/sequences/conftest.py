@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.harness.cases import marked
 from tests.integration.support.fixtures import lab
 from tests.property.private_host import ROOT, PrivateHost
 from tests.sequences.sequence import Runner
@@ -29,7 +30,9 @@ def pytest_generate_tests(metafunc):
     if "sequence_seed" in metafunc.fixturenames:
         option = metafunc.config.getoption
         first, count = option("first_sequence"), option("sequences") or metafunc.module.SEQUENCES
-        metafunc.parametrize("sequence_seed", option("sequence") or range(first, first + count))
+        seeds = option("sequence") or range(first, first + count)
+        quick = set(seeds).intersection(metafunc.module.QUICK)
+        metafunc.parametrize("sequence_seed", marked(seeds, pytest.mark.quick, *quick))
 
 
 @contextlib.contextmanager
@@ -41,13 +44,13 @@ def _runner(lab, config, names):
         yield Runner(hosts, *((checkout / f"plugins/modules/{name}.py").exists() for name in ("kvm_trash", "_recover")))
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def one_host(lab, pytestconfig):
     with _runner(lab, pytestconfig, ["h3"]) as runner:
         yield runner
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def two_hosts(lab, pytestconfig):
     with _runner(lab, pytestconfig, ["h1", "h2"]) as runner:
         yield runner

@@ -4,6 +4,8 @@
 """Random sequences of operations on one host keep the data of the guests."""
 
 SEQUENCES = 20
+# The seeds of `make test`.
+QUICK = (0, 1, 2)
 
 
 def test_sequence(one_host, check_sequence, sequence_seed):

@@ -11,6 +11,8 @@ from tests.sequences.oracle import SMALL, WrongError
 from tests.sequences.sequence import Outcome, Runner, Step
 from tests.sequences.steps.templates import provide_template
 
+pytestmark = pytest.mark.quick
+
 ROOT = {"name": "root", "bus": "scsi", "target": "sda"}
 
 

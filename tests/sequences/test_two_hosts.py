@@ -4,6 +4,8 @@
 """Random sequences with migrations between two hosts keep the data of the guests."""
 
 SEQUENCES = 4
+# The seeds of `make test`.
+QUICK = (1,)
 
 
 def test_sequence(two_hosts, check_sequence, sequence_seed):

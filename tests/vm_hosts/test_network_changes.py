@@ -39,7 +39,7 @@ from tests.integration.support.networks import (
 __all__ = ["prepared_host"]
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def run_module() -> Modules:
     """Run modules on the hosts that are not VMs, because their guests are faster."""
     return Modules(str(INVENTORY))

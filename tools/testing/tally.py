@@ -1,19 +1,14 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Count passed and failed tests in JUnit files and in the report of Molecule."""
+"""Count passed and failed tests in JUnit files."""
 
 from __future__ import annotations
 
-import re
 import xml.etree.ElementTree as ET
 from collections.abc import Iterable
-from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-
-COLORS = re.compile(r"\x1b\[[0-9;]*m")
-MOLECULE_LINE = re.compile(r"^(?P<scenario>[\w-]+) \S+ (?P<action>\w+): Executed: (?P<result>.+)$")
 
 
 @dataclass
@@ -33,10 +28,6 @@ class Counts:
         if not self.passed and not self.failed:
             return Counts(0, [f"{name} ran no tests"])
         return self
-
-
-# Duration in seconds, and test results, by stage.
-Results = dict[str, tuple[float, Counts]]
 
 
 def name_of(case: ET.Element) -> str:
@@ -65,25 +56,3 @@ def of_file(file: Path) -> Counts:
 def of_junit(files: Iterable[Path]) -> Counts:
     """Count the test cases of several JUnit files."""
     return sum(map(of_file, sorted(files)), Counts())
-
-
-def slowest(files: Iterable[Path], count: int = 10) -> list[str]:
-    """Return a line for each of the slowest tests in JUnit files. Invalid files are ignored; `of_file` reports them."""
-    times: list[tuple[float, str]] = []
-    for file in files:
-        with suppress(OSError, ET.ParseError):
-            times += [(float(case.get("time", 0)), name_of(case)) for case in ET.parse(file).iter("testcase")]
-    return [f"{seconds:>7.1f} s  {name}" for seconds, name in sorted(times, reverse=True)[:count]]
-
-
-def of_molecule(output: str, scenarios: Iterable[str]) -> Counts:
-    """Count the steps in the output of `molecule test --report`. Scenarios without steps count as failed.
-
-    Steps without a playbook ("missing") are ignored.
-    """
-    matches = filter(None, (MOLECULE_LINE.match(line.strip()) for line in COLORS.sub("", output).splitlines()))
-    steps = {(match["scenario"], match["action"]): match["result"].lower() for match in matches}
-    executed = {step: result for step, result in steps.items() if not result.startswith("missing")}
-    failed = [f"{': '.join(step)} ({result})" for step, result in executed.items() if result != "successful"]
-    absent = [f"{name}: not run" for name in scenarios if name not in {scenario for scenario, _action in executed}]
-    return Counts(len(executed) - len(failed), failed + absent)

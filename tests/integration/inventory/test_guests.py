@@ -9,6 +9,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.wait import wait_for
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest.addresses import agent_responds
@@ -50,6 +51,7 @@ def create_fleet(
     return {vm["name"]: vm for vm in result["vms"]}
 
 
+@pytest.mark.quick
 def test_groups_and_addresses(
     lab: Lab, run_module: Modules, name_prefix: str, prepared_host: str, run_ansible: Run
 ) -> None:

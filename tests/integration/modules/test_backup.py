@@ -20,6 +20,7 @@ __all__ = ["marked", "saved"]
 FIRST = "the target has no backup of it"
 
 
+@pytest.mark.quick
 def test_life_cycle(saved):
     saved.create()
     saved.write(1)

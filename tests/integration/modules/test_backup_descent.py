@@ -45,6 +45,7 @@ def migrate_with_virsh(vm):
     return other_host(vm)
 
 
+@pytest.mark.quick
 def test_old_copy_after_a_restore(local):
     local.domain.destroy()
     restored = other_host(local)

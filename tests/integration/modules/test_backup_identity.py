@@ -24,6 +24,7 @@ def backed_up(vm, mark, count=1, **options):
     return vm.domain.UUIDString()
 
 
+@pytest.mark.quick
 def test_name_of_a_renamed_vm_is_reused(saved):
     backed_up(saved, 1)
     archive = saved.other("-archive")

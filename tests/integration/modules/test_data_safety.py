@@ -17,6 +17,8 @@ from lxml import etree
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.images import SHARED, StorageHost, check_start, disk_xml, remove_objects, storage
 
+pytestmark = pytest.mark.quick
+
 __all__ = ["storage"]
 
 BARE: dict[str, Any] = {"memory": "32MiB", "nics": []}

@@ -11,6 +11,8 @@ import pytest
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.images import StorageHost, check_start, disk_xml, storage
 
+pytestmark = pytest.mark.quick
+
 __all__ = ["storage"]
 
 

@@ -94,6 +94,7 @@ def test_parallel(fleet: Fleet, parallel: int) -> None:
     assert plan(fleet.run(*members, **options)) == []
 
 
+@pytest.mark.quick
 def test_purge_deletes_only_unlisted_vms_of_the_fleet(fleet: Fleet) -> None:
     fleet.define("stranger", "")
     members: dict[str, Any] = {"defaults": {**BARE, "disks": [{"size": "1MiB"}]}}
@@ -177,6 +178,7 @@ def test_changed_is_set_for_partly_applied_changes(fleet: Fleet) -> None:
     ]
 
 
+@pytest.mark.quick
 def test_failed_vm_does_not_stop_the_others(fleet: Fleet) -> None:
     assert_success(fleet.run("a", "b", "c", defaults={**BARE, "disks": [], "state": "running"}))
     result = fleet.run(

@@ -52,6 +52,7 @@ def is_frozen(vm: Vm) -> bool:
     return bool(agent_command(vm, "guest-fsfreeze-status") == "frozen")
 
 
+@pytest.mark.quick
 def test_command_and_facts(guest: Vm) -> None:
     assert idempotent(guest, command="touch '/root/a b'", creates="/root/a b") == ["run touch"]
     info = guest.modules(guest.host, "kvm_vm_info", names=[guest.name], guest=True, statistics=True, timeout=TIMEOUT)

@@ -40,6 +40,7 @@ def test_versions(lab: Lab, run_module: Modules) -> None:
     assert f"Running hypervisor: QEMU {facts['hypervisor_version']}\n" in output
 
 
+@pytest.mark.quick
 def test_pools_and_networks_match_their_info_modules(run_module: Modules, prepared_host: str) -> None:
     facts = host_facts(run_module, prepared_host)
     pools = assert_success(run_module(prepared_host, "kvm_pool_info"))["pools"]

@@ -3,7 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """kvm_host_watchdog on hosts that are containers. tests/vm_hosts tests it with real watchdogs."""
 
+import pytest
+
 from tests.integration.support.fixtures import HOST, assert_success
+
+pytestmark = pytest.mark.quick
 
 
 def test_container_gets_no_watchdog(run_module):

@@ -3,7 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """kvm_image_info with the osinfo-db of a lab host."""
 
+import pytest
+
 from tests.integration.support.fixtures import HOST, assert_success
+
+pytestmark = pytest.mark.quick
 
 
 def test_images_of_the_host(run_module):

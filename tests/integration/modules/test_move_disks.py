@@ -111,6 +111,7 @@ def test_move_disks_of_writing_guest(vm: Vm, pools: tuple[str, str]) -> None:
     assert not vm.ensure(**options, state="running")["changed"], "moved disks were not matched by name"
 
 
+@pytest.mark.quick
 def test_move_disks_of_stopped_vm(vm: Vm, pools: tuple[str, str]) -> None:
     pool = pools[0]
     disks = [{"name": "root"}, {"name": "data", "size": "8MiB"}]

@@ -57,6 +57,7 @@ def network(run_module: RunModule) -> Iterator[RunModule]:
     run_module("h1", "ansible.builtin.shell", cmd=f"virsh net-destroy {NET}; virsh net-undefine {NET}")
 
 
+@pytest.mark.quick
 def test_create_network(run_module: RunModule, network: RunModule) -> None:
     check_result = network(check=True, diff=True, **NAT)
     assert check_result["changed"]
@@ -74,6 +75,7 @@ def test_create_network(run_module: RunModule, network: RunModule) -> None:
     assert plan(network(**facts)) == [], "returned facts changed the network"
 
 
+@pytest.mark.quick
 def test_live_changes_of_dhcp_and_dns(run_module: RunModule, network: RunModule) -> None:
     network_facts = network(**NAT)["network"]
     changed_host = {**ONE, "ip": "198.51.100.13"}

@@ -43,6 +43,7 @@ def _clean(run_module: RunModule) -> Iterator[None]:
     undefine_pool(run_module, POOL, f"rm -rf {PATH}")
 
 
+@pytest.mark.quick
 def test_create_pool(run_module: RunModule) -> None:
     options = {"name": POOL, "target": PATH, "mode": "0711"}
     check_result = run_module("h1", "kvm_pool", check=True, diff=True, **options)
@@ -67,6 +68,7 @@ def test_facts_are_valid_options(run_module: RunModule) -> None:
     assert plan(run_module("h1", "kvm_pool", **options)) == []
 
 
+@pytest.mark.quick
 def test_update_pool(run_module: RunModule) -> None:
     run_module("h1", "kvm_pool", name=POOL, target=PATH)
     uuid = run_module("h1", "kvm_pool_info", names=[POOL])["pools"][0]["uuid"]

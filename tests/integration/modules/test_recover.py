@@ -113,6 +113,7 @@ def test_vm_keeps_its_identity_and_firmware_state(vm, lab, run_module):
     assert_success(run_module("h1", "kvm_migrate", name=vm.name, destination="h3", encryption="none"))
 
 
+@pytest.mark.quick
 def test_record_protects_the_disks_until_it_is_discarded(vm, lab, run_module):
     vm.ensure(**GUEST)
     uuid, (volume,) = fail_host(vm), [name.partition("/")[2] for name in vm.volumes()]

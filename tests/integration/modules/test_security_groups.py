@@ -199,6 +199,7 @@ def test_live_changes_keep_connections(guest: Vm) -> None:
     assert plan(guest.ensure(nics=nics)) == []
 
 
+@pytest.mark.quick
 def test_examples_and_all_protocols(guest: Vm) -> None:
     for task in yaml.safe_load(EXAMPLES):
         assert ensure_groups(guest, **task[f"kvmops.datacenter.{MODULE}"])

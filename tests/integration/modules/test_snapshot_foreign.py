@@ -36,6 +36,7 @@ def power_cycle(vm):
     vm.domain.create()
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("spelling", ["volume", "slashes", "link"])
 def test_failed_snapshot_keeps_the_disk_and_its_golden_image(marked, spelling):
     golden = marked.image("golden")
@@ -53,7 +54,7 @@ def test_failed_snapshot_keeps_the_disk_and_its_golden_image(marked, spelling):
 
 
 @RUNNING
-@pytest.mark.parametrize("spelling", ["volume", "slashes", "link"])
+@pytest.mark.parametrize("spelling", [pytest.param("volume", marks=pytest.mark.quick), "slashes", "link"])
 def test_any_spelling_is_reverted_merged_and_deleted(marked, spelling, running):
     marked.image("root")
     marked.define(disk(spelled(marked, "root", spelling)), start=running)
@@ -86,6 +87,7 @@ def test_disk_that_is_only_attached_to_the_running_vm_is_kept(marked):
     assert marked.read_image(re.search(r"(\S+) is detached and kept, because", warning)[1]) == 1
 
 
+@pytest.mark.quick
 def test_latest_content_of_a_detached_disk_is_kept(marked):
     marked.define(disk(marked.image("root")), start=True)
     attach(marked, marked.image("data"), "vdb")
@@ -345,6 +347,7 @@ def test_any_spelling_grows_while_the_vm_runs(marked, spelling):
     assert marked.domain.blockInfo("vda")[0] == 8 * 1024**2
 
 
+@pytest.mark.quick
 def test_snapshot_of_a_stopped_vm_follows_a_killed_one(marked):
     marked.define(disk(marked.image("root")))
     marked.modules.kill_after_call(marked.host, "kvm_snapshot", "virConnect.defineXML", vm=marked.name, name="s1")
@@ -367,6 +370,7 @@ def test_merge_waits_until_a_vm_with_a_memory_snapshot_is_resumed(marked):
     assert marked.files() == ["root"]
 
 
+@pytest.mark.quick
 def test_merge_waits_while_another_vm_has_the_disk(marked):
     path, other = marked.image("root"), marked.other("b")
     marked.define(disk(path))
@@ -410,6 +414,7 @@ def test_stateless_vm_starts_after_a_merge_into_a_disk_of_the_type_volume(marked
     marked.ensure(state="running")
 
 
+@pytest.mark.quick
 def test_interrupted_deletion_in_a_journal_of_format_2_is_completed(marked):
     """Its entries have no attribute `keep`, and the names of its files contain that of the snapshot."""
     base, memory = marked.image("root"), f"{marked.name}.s1.memory"

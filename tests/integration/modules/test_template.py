@@ -36,6 +36,7 @@ from tests.integration.support.templates import (
 __all__ = ["images", "template"]
 
 
+@pytest.mark.quick
 def test_import_from_path(lab: Lab, template: RunModule) -> None:
     options = {"path": f"{IMAGES}/disk.qcow2", "os": "debian12", "defaults": {"vcpus": 2, "memory": "256MiB"}}
     check_result = template(**options, check=True, diff=True)
@@ -120,6 +121,7 @@ def image_server(lab: Lab, images: None) -> Iterator[str]:
     lab.exec("h1", "systemctl", "stop", unit)
 
 
+@pytest.mark.quick
 def test_import_from_url(lab: Lab, template: RunModule, image_server: str) -> None:
     checksum = f"sha256:{sha256(lab, f'{IMAGES}/disk.raw')}"
     wrong_checksum = f"sha256:{'0' * 64}"
@@ -215,6 +217,7 @@ def _check_missing_image(lab: Lab, run_module: RunModule, template: RunModule) -
     assert latest()["invalid"] == {}
 
 
+@pytest.mark.quick
 def test_template_in_use_is_not_deleted(lab: Lab, run_module: RunModule, template: RunModule) -> None:
     template(path=f"{IMAGES}/disk.qcow2")
     template(path=f"{IMAGES}/disk.raw", version="10")

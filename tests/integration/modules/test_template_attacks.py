@@ -93,6 +93,7 @@ def test_invalid_image_leaves_no_files(lab: Lab, invalid_images: None, template:
     assert lab.exec("h1", "ls", "-d", f"{IMAGES}/slipped", check=False) == ""
 
 
+@pytest.mark.quick
 def test_full_and_read_only_pool(lab: Lab, invalid_images: None, template: RunModule) -> None:
     lab.exec("h1", "mount", "-t", "tmpfs", "-o", "size=10m", "none", PATH)
     try:

@@ -17,6 +17,8 @@ from tests.integration.support.lab import TRASH
 from tests.integration.support.marks import disk, marked, memory_pool
 from tests.integration.support.vms import canonical, plan
 
+pytestmark = pytest.mark.quick
+
 __all__ = ["marked"]
 
 ROOT = [{"name": "root", "size": "4MiB"}]

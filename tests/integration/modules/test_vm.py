@@ -21,6 +21,7 @@ TEMPLATE_IMAGE = f"{IMAGES}/{TEMPLATE}+1.template.qcow2"
 BARE: dict[str, Any] = {"memory": "32MiB", "nics": []}
 
 
+@pytest.mark.quick
 def test_create_from_template(vm: Vm) -> None:
     before = vm.lab.dump(vm.host)
     check_result = vm.ensure(check=True, diff=True, template=TEMPLATE)
@@ -148,6 +149,7 @@ def test_root_disk_larger_than_template(vm: Vm, clone: str) -> None:
     assert "virtual size: 150 MiB" in vm.lab.exec(vm.host, "qemu-img", "info", f"{IMAGES}/{vm.name}-root.qcow2")
 
 
+@pytest.mark.quick
 def test_add_and_resize_disks(vm: Vm) -> None:
     vm.ensure(**BARE, disks=[{"size": "10MiB"}])
     disks = [{"size": "20MiB"}, {"name": "data", "size": "5MiB"}]
@@ -200,6 +202,7 @@ def test_disks_are_kept_or_deleted_with_the_vm(vm: Vm, name_prefix: str) -> None
     assert vm.volumes() == [f"default/{vm.name}-data.qcow2", f"default/{vm.name}-taken.qcow2"]
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("state", ["stopped", "running", "paused"])
 def test_delete_vm_with_disks(vm: Vm, state: str) -> None:
     vm.ensure(template=TEMPLATE, nics=[], disks=[{"name": "root"}, {"name": "data", "size": "5MiB"}], state=state)
@@ -252,6 +255,7 @@ def test_template_image_is_kept(vm: Vm) -> None:
     assert f"default/{TEMPLATE}+1.template.qcow2" in vm.lab.names(vm.host)["volumes"]
 
 
+@pytest.mark.quick
 def test_facts_are_valid_options(vm: Vm) -> None:
     data = {"name": "data", "size": "5MiB", "cache": "none"}
     vm.ensure(template=TEMPLATE, disks=[{"name": "root"}, data], tags=["a"], project="p", title="t", autostart=True)

@@ -37,6 +37,7 @@ def warnings(result):
     return " ".join(result.get("warnings", ()))
 
 
+@pytest.mark.quick
 def test_clone_and_rename(marked):
     source_with_marks(marked)
     clone, renamed = marked.other("-copy"), marked.other("-renamed")

@@ -116,6 +116,7 @@ def test_template_from_medium(vm: Vm, run_module: Modules, url: str) -> None:
     assert plan(template(state="absent")) == [f"delete template {name}:1 from pool default"]
 
 
+@pytest.mark.quick
 def test_media_info_for_urls(vm: Vm, url: str, run_module: Modules) -> None:
     urls = [f"{url}/boot.iso", f"http://{SERVER}:9/none"]
     info, unreachable = run_module(vm.host, "kvm_media_info", urls=urls)["media"]

@@ -57,6 +57,7 @@ def run_volume(run_module: RunModule) -> Iterator[Callable[..., dict[str, Any]]]
     run_shell(run_module, "h1", f"rm -rf {PATH}")
 
 
+@pytest.mark.quick
 def test_create_resize_and_delete(run_module: RunModule, run_volume: RunModule) -> None:
     check_result = run_volume("data", capacity="1GiB", check=True, diff=True)
     assert check_result["volume"]["state"] == "absent"

@@ -90,6 +90,7 @@ def write_data(lab: Lab, name: str, image_format: str, start: str = "0", length:
     lab.exec(HOST, "qemu-io", "-f", image_format, "-c", f"write -P 7 {start} {length}", f"{PATH}/{name}")
 
 
+@pytest.mark.quick
 def test_volume_users_and_backing_chains(lab: Lab, run_module: Modules, run_volume: RunVolume) -> None:
     run_volume("base", capacity="4MiB")
     run_volume("middle", backing={"name": "base"})

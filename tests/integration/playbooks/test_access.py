@@ -81,6 +81,7 @@ def plan_of(done):
     return [line["summary"] for _host, result in done.results("_access") for line in result["plan"]]
 
 
+@pytest.mark.quick
 def test_users_see_only_their_vms(lab, run_module):
     """The example of the manual. The other hosts of the cluster are left out."""
     create(run_module, [{**vm, "state": "stopped"} for vm in VMS[:2]])

@@ -74,6 +74,7 @@ def vms(lab, run_module):
         lab.exec(host, "sh", "-c", f"rm -rf {TARGET}* /var/lib/kvmops-datacenter/migrated/{NAME}*")
 
 
+@pytest.mark.quick
 def test_site_installs_the_timers(lab, run_module):
     try:
         run(TIMERS, "--limit=h2")

@@ -41,6 +41,7 @@ def consoles(vm, dest, *names, **options):
     return result, *result["consoles"]
 
 
+@pytest.mark.quick
 def test_playbook_shows_a_link_that_works_once(service, vm, lab, tmp_path):
     vm.ensure(**TINY)
     command = f"{OPEN.replace('web01', vm.name)} --limit h1"

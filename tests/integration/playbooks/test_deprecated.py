@@ -14,6 +14,8 @@ from tests.integration.playbooks.running import run_playbook
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.lab import Lab
 
+pytestmark = pytest.mark.quick
+
 PLAYBOOK = Path(__file__).with_name("d43bea4") / "playbook.yml"
 VARIABLES = {"catalogue": str(PLAYBOOK.with_name("catalogue"))}
 WARNINGS = (

@@ -27,6 +27,8 @@ from tests.integration.support.modules import Modules
 from tests.integration.support.records import cleaned
 from tests.integration.support.updates import update_source
 
+pytestmark = pytest.mark.quick
+
 __all__ = ["importer"]
 
 # These change the hosts permanently, so the tests of onboarding and networks run them.

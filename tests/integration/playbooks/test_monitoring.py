@@ -60,6 +60,7 @@ def files(lab):
     return lab.exec("h1", "find", "/etc", "/usr/local", "/var/lib/prometheus", "/var/tmp", *names, check=False).split()
 
 
+@pytest.mark.quick
 @pytest.mark.usefixtures("removed")
 def test_site_takes_the_first_sample(lab, run_module):
     """The inventory has a variable of its own that resembles one of the role."""

@@ -92,6 +92,7 @@ def test_needs_of_a_vm_of_another_tool(lab, run_module, prepared_host):
     assert {pool["name"]: pool["shared"] for pool in offer["pools"]}["default"] is False
 
 
+@pytest.mark.quick
 def test_what_if():
     run = run_command(WHAT_IF, {})
     assert run.code == 0, run.output

@@ -19,7 +19,8 @@ from tests.ha.support import SETTINGS, eventually, fence_device
 from tests.integration.playbooks.running import play
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
-from tests.onboarding.support import examples, run_lab
+from tests.integration.support.lab import run_lab
+from tests.onboarding.support import examples
 from tools.pages import commands
 
 PREFIX = "pwr-"

@@ -60,6 +60,7 @@ def errors_by_host(run: Run) -> dict[str, str]:
     return {line["host"]: line["result"]["msg"] for line in run.lines if line["status"] == "failed"}
 
 
+@pytest.mark.quick
 def test_purge_requires_fleet_name_and_vm_list(lab: Lab, tmp_path: Path) -> None:
     """Three clusters with one host each: without a fleet name, without a list of VMs, and with an empty list."""
     mistakes: dict[str, dict[str, Any]] = {

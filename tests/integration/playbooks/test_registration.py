@@ -5,9 +5,12 @@
 
 from __future__ import annotations
 
+import pytest
 import yaml
 
 from tests.integration.support.registration import REMOVE_RECEIVER, Project, texts
+
+pytestmark = pytest.mark.quick
 
 
 def test_host_registers_and_is_approved(lab, tmp_path):

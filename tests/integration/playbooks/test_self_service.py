@@ -116,6 +116,7 @@ def names(lab):
     return {name for host in lab.hosts for name in lab.names(host)["domains"] if name.startswith(PREFIX)}
 
 
+@pytest.mark.quick
 def test_user_sees_only_own_vms(lab):
     write_inventory(lab, VARIABLES, {"h1": None, "h2": None})
     lines = shell(lab, "t-ann", LIST).stdout.splitlines()

@@ -13,6 +13,7 @@ import subprocess
 import time
 from contextlib import contextmanager
 
+from tests.integration.support.lab import NAME
 from tools import oslib
 from tools.link import ROOT
 
@@ -97,8 +98,7 @@ def chromium(home, authority=None):
     oslib.install(oslib.packages(ROOT, "browser"), print)
     network = ["unshare", "--net"]
     if authority:
-        # A worker of pytest-xdist selects its lab after the imports, see own_lab.py.
-        network = ["nsenter", f"--net=/run/netns/{os.environ.get('KVMOPS_LAB_NAME', 'kvmops')}-ctl"]
+        network = ["nsenter", f"--net=/run/netns/{NAME}-ctl"]
         (home / ".pki/nssdb").mkdir(parents=True)
         for arguments in (["-N", "--empty-password"], ["-A", "-n", "lab", "-t", "C,,", "-i", authority]):
             subprocess.run(["certutil", "-d", f"sql:{home}/.pki/nssdb", *arguments], check=True)

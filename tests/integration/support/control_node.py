@@ -11,7 +11,8 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -28,14 +29,21 @@ OPTIONS = {
 @pytest.fixture(scope="session", autouse=True)
 def control_node(pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     """Apply the options."""
+    with configured([name for name in OPTIONS if pytestconfig.getoption(name)], tmp_path_factory):
+        yield
+
+
+@contextmanager
+def configured(options: Collection[str], tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    """Apply some of the options in the block."""
     with pytest.MonkeyPatch.context() as environment:
         environment.setenv("PATH", str(Path(sys.executable).parent), prepend=os.pathsep)
-        if pytestconfig.getoption("oldest_ansible"):
+        if "--oldest-ansible" in options:
             assert OLDEST_VENV.is_dir(), f"{OLDEST_VENV}: the environment is missing; run make venv."
             environment.setenv("PATH", str(OLDEST_VENV / "bin"), prepend=os.pathsep)
-        if pytestconfig.getoption("archive"):
+        if "--archive" in options:
             environment.setenv("ANSIBLE_COLLECTIONS_PATH", str(install(tmp_path_factory.mktemp("collections"))))
-        if pytestconfig.getoption("become"):
+        if "--become" in options:
             environment.setenv("ANSIBLE_VARS_PLUGINS", str(Path(__file__).with_name("vars")))
             environment.setenv("KVMOPS_TEST_USER", "operator1")
         yield

@@ -6,15 +6,17 @@
 from __future__ import annotations
 
 import fcntl
+import os
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from tests.harness import own_lab
 from tests.integration.support.cleaning import remove_all
-from tests.integration.support.lab import Lab, require_lab
-from tests.integration.support.modules import Modules, inventory_path
+from tests.integration.support.lab import Lab, run_lab, running_lab
+from tests.integration.support.modules import INVENTORY, Modules
 
 HOST = "h1"
 TINY = "/var/cache/kvmops-lab/guests/tiny.qcow2"
@@ -23,20 +25,30 @@ DIRTY = "/var/cache/kvmops-lab/guests/dirty.img"
 TEMPLATE = "t-tiny"
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def lab() -> Lab:
-    """The lab, which must be running."""
-    return require_lab()
+    """The running lab, or a new one. It keeps running after the tests."""
+    own_lab.enter()
+    return running_lab()
 
 
-@pytest.fixture(scope="session")
-def run_module(lab: Lab, pytestconfig: pytest.Config) -> Modules:
+@pytest.fixture(scope="package", autouse=True)
+def disposable_lab() -> Iterator[None]:
+    """For tests that start their own hosts, which no other test can use. With KVMOPS_KEEP_LAB=1, they keep running."""
+    own_lab.enter()
+    yield
+    if not os.environ.get("KVMOPS_KEEP_LAB"):
+        run_lab("down")
+
+
+@pytest.fixture(scope="package")
+def run_module(lab: Lab) -> Modules:
     """Run a module on a host: `run_module("h1", "kvm_vm", name="web01", check=True)` returns its result."""
     assert lab.hosts
-    return Modules(inventory_path(pytestconfig))
+    return Modules(str(INVENTORY))
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def prepared_host(lab: Lab, run_module: Modules) -> str:
     """Name of a host with pool `default`, network `default`, and template `t-tiny`. Other tests share them, so they are
     not removed.

@@ -16,8 +16,11 @@ from typing import Any
 import libvirt
 from lxml import etree
 
+from tools.link import ROOT
+
 NAME = os.environ.get("KVMOPS_LAB_NAME", "kvmops")
 SSH = f"/run/{NAME}-lab/ssh"
+PROGRAM = ROOT / "tests/lab/lab"
 HOSTS = ("h1", "h2", "h3")
 TRASH, RECORDS = ".kvmops-trash", ".kvmops-records"
 _BOOT_ID = "/proc/sys/kernel/random/boot_id"
@@ -174,17 +177,17 @@ def volume_dump(volume: Any) -> tuple[Any, ...]:
     return (volume.name(), volume.info()[1])
 
 
-def require_lab() -> Lab:
-    """Return the lab. Raise an error if a host is not reachable."""
-    for host in HOSTS:
-        error = _connection_error(host)
-        if error:
-            raise AssertionError(f"Lab host {host} is not reachable ({error}); run tests/lab/lab up first.")
+def run_lab(*arguments: str) -> None:
+    subprocess.run([PROGRAM, *arguments], check=True, stdin=subprocess.DEVNULL)
+
+
+def running_lab() -> Lab:
+    """Return the lab, which is started if a host is not reachable."""
+    if not all(map(_is_reachable, HOSTS)):
+        run_lab("up")
     return Lab()
 
 
-def _connection_error(host: str) -> str:
-    if not Path(SSH).exists():
-        return "the lab was not started"
-    process = subprocess.run([SSH, host, "--", "true"], capture_output=True, text=True, check=False)
-    return (process.stderr.strip() or f"ssh ended with {process.returncode}") if process.returncode else ""
+def _is_reachable(host: str) -> bool:
+    command = [SSH, host, "--", "true"]
+    return Path(SSH).exists() and subprocess.call(command, stdin=subprocess.DEVNULL) == 0

@@ -25,7 +25,6 @@ from subprocess import PIPE
 from typing import Any
 
 import ansible
-import pytest
 from ansible.cli.adhoc import AdHocCLI
 from ansible.executor.task_queue_manager import TaskQueueManager
 from ansible.inventory.manager import InventoryManager
@@ -37,6 +36,7 @@ from ansible.vars.manager import VariableManager
 from tests.integration.support.lab import SSH
 
 ROOT = Path(__file__).resolve().parents[3]
+INVENTORY = ROOT / "inventories" / "lab"
 COLLECTION = "kvmops.datacenter"
 COLLECTION_PATH = "ansible_collections/kvmops/datacenter"
 
@@ -234,11 +234,6 @@ def module_archive() -> bytes:
         for name, source in sources.items():
             archive.add(source, name, filter=lambda file: None if file.name.endswith("__pycache__") else file)
     return buffer.getvalue()
-
-
-def inventory_path(config: pytest.Config) -> str:
-    """Return the path of the inventory from the command line. Default: the inventory of the lab."""
-    return str(ROOT / str(config.getoption("lab_inventory")))
 
 
 def without_tags(value: Any) -> Any:

@@ -47,8 +47,8 @@ def saved_archives(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
         yield
 
 
-@pytest.fixture(scope="session", autouse=True)
-def saved_modules(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+@pytest.fixture(scope="package", autouse=True)
+def saved_modules(lab: Lab, control_node: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     """Save archives and bytecode during the tests. Benchmarks measure runs without them."""
     for host in lab.hosts:
         add_user(lab, host)

@@ -69,7 +69,7 @@ def set_up(lab, *options):
 
 
 def record_usage(lab):
-    """Add what has run on the node to the record for the stage coverage."""
+    """Add what has run on the node to the record of tools/testing/usage.py."""
     lines = lab.exec(NODE, "cat", f"{HOME}/usage")
     with Path(os.environ.get("KVMOPS_USAGE", os.devnull)).open("a", encoding="utf-8") as file:
         file.write(lines)

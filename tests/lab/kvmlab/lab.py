@@ -17,7 +17,7 @@ from kvmlab.errors import LabError
 from kvmlab.locks import locked
 from kvmlab.run import Log, each, together
 from kvmlab.settings import CODENAMES, MAX_HOSTS, Host, Lab
-from kvmlab.trees import remove_tree
+from kvmlab.trees import empty, remove_tree
 
 DEFAULT_HOSTS = 3
 GUESTS = ("tiny", "hello", "watchdog", "dirty")
@@ -143,7 +143,7 @@ def down(lab: Lab, keep: bool, log: Log) -> None:
     each(group, hosts.switch_off)
     Group(lab).kill()
     network.remove_all(lab)
-    remove_tree(lab.run)
+    empty(lab.run)
     if not keep:
         discard(lab)
     log("the lab is stopped" + ("; the disks of the hosts are kept" if keep else ""))

@@ -146,5 +146,3 @@ def remove_all(lab: Lab) -> None:
         send(pid, signal.SIGKILL)
     for path in namespaces:
         remove_namespace(path.name)
-    if NETNS.is_mount() and not any(NETNS.iterdir()):
-        run(["umount", NETNS], f"unmount {NETNS}")  # `ip netns add` mounts this directory on itself

@@ -26,3 +26,12 @@ def remove_tree(folder: Path) -> None:
         run(["umount", "--recursive", "--lazy", point], f"unmount {point}")
     if folder.exists():
         shutil.rmtree(folder)
+
+
+def empty(folder: Path) -> None:
+    """Delete the content of a directory. The directory stays, because tests mount it at another path."""
+    for entry in folder.glob("*"):
+        if entry.is_dir() and not entry.is_symlink():
+            remove_tree(entry)
+        else:
+            entry.unlink(missing_ok=True)

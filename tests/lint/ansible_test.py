@@ -10,19 +10,21 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import sysconfig
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from tools import pipsettings, pythons
-from tools.testing.runner import Runner
-from tools.testing.tally import Counts, of_junit
+from tools.files import tracked
+from tools.link import NAMESPACE, ROOT
+from tools.testing.tally import of_junit
 
 SYSTEM_PATH = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin")
-UNAVAILABLE = re.compile(r"sanity::(compile|empty-init|import|pslint|shellcheck)-python-[\d.]+ \(skipped\)")
 # The oldest Python that the collection supports on hosts.
 OLDEST = (3, 9)
-LIBRARIES = ("--exclude", "plugins/module_utils/", "--exclude", "plugins/plugin_utils/")
+CACHE = ROOT / ".cache" / "ansible-test"
+PROGRAMS = Path(sys.executable).parent
 GET_PIP = '''\
 """Replacement for get-pip.py that installs pip from the package index of this machine."""
 import os
@@ -36,26 +38,13 @@ subprocess.check_call([*pip, *(word for word in sys.argv[1:] if "==" in word)], 
 '''
 
 
-def tracked(root: Path) -> list[str]:
-    """Return all files that are in git, or would be added by `git add`."""
-    command = ["git", "-C", str(root), "-c", f"safe.directory={root}", "ls-files", "-z"]
-    done = subprocess.run([*command, "--cached", "--others", "--exclude-standard"], capture_output=True, check=False)
-    if done.returncode:
-        raise SystemExit(f"{root} is not a git repository. Clone the project with git.")
-    return [name for name in os.fsdecode(done.stdout).split("\0") if name and (root / name).is_file()]
-
-
 def of_collection(names: Iterable[str]) -> Iterator[str]:
     """Iterate over the files that users need. The linters check tests and tools, which would take half of the time."""
     return (name for name in names if not name.startswith(("tests/", "tools/")))
 
 
 def copy_tree(root: Path, names: Iterable[str], target: Path) -> None:
-    """Replace the directory `target` with a copy of these files, because ansible-test does not support symbolic links.
-
-    The copy is a separate git repository. Otherwise, ansible-test uses the outer one, which ignores the directory.
-    """
-    shutil.rmtree(target, ignore_errors=True)
+    """Copy files to the directory `target`, because ansible-test does not support symbolic links."""
     for name in names:
         file = target / name
         file.parent.mkdir(parents=True, exist_ok=True)
@@ -69,7 +58,7 @@ def pip_versions(site_packages: Path) -> set[str]:
     return set(re.findall(r"\bpip='([\d.]+)'", source.read_text(encoding="utf-8")))
 
 
-def prepare_home(home: Path, runner: Runner) -> None:
+def prepare_home(home: Path) -> None:
     """Create a home directory for ansible-test with the settings of pip, and with get-pip scripts."""
     cache = home / ".ansible" / "test" / "cache"
     cache.mkdir(parents=True, exist_ok=True)
@@ -77,7 +66,7 @@ def prepare_home(home: Path, runner: Runner) -> None:
         (cache / f"get_pip_{version.replace('.', '_')}.py").write_text(GET_PIP, encoding="utf-8")
     directory = home / ".config" / "pip"
     directory.mkdir(parents=True, exist_ok=True)
-    settings = pipsettings.read(runner.bin / "python")
+    settings = pipsettings.read(PROGRAMS / "python")
     (directory / "pip.conf").write_text(pipsettings.for_pip(settings), encoding="utf-8")
 
 
@@ -87,43 +76,27 @@ def supported() -> list[pythons.Python]:
     return sorted((python for python in interpreters if python.version >= OLDEST), key=lambda python: python.version)
 
 
-def quick_runs() -> list[tuple[str, ...]]:
-    """Return the options of the two runs of the quick tier, which leaves out the slowest tests.
-
-    The test `import` starts Python for each file, so only the plugins are imported, with the oldest one. Instead of
-    `pylint`, the stage lint has ruff and mypy.
-    """
-    oldest = ".".join(map(str, supported()[0].version[:2]))
-    return [("--skip-test", "import", "--skip-test", "pylint"), ("--test", "import", "--python", oldest, *LIBRARIES)]
-
-
-def search_path(runner: Runner) -> str:
+def search_path() -> str:
     """Return a PATH with .venv, and the oldest and newest supported Python of this machine.
 
     ansible-test imports all modules with each Python that it finds. It fails with the shims of version managers.
     """
     interpreters = supported()
     directories = [str(Path(python.path).parent) for python in (*interpreters[:1], *interpreters[-1:])]
-    return os.pathsep.join(dict.fromkeys([str(runner.bin), *directories, *SYSTEM_PATH]))
+    return os.pathsep.join(dict.fromkeys([str(PROGRAMS), *directories, *SYSTEM_PATH]))
 
 
-def drop_unavailable(counts: Counts) -> Counts:
-    """Remove tests that were skipped because this machine lacks a Python version, or the collection such files."""
-    return Counts(counts.passed, [name for name in counts.failed if not UNAVAILABLE.fullmatch(name)])
-
-
-def sanity(runner: Runner) -> Counts:
-    """Run all sanity tests with all Python versions of this machine. Each version counts separately."""
-    tree = runner.root / "build" / "ansible_collections" / "kvmops" / "datacenter"
-    home = runner.root / ".cache" / "ansible-test"
-    prepare_home(home, runner)
-    other_variables = {key: value for key, value in runner.env.items() if not key.startswith("ANSIBLE_")}
-    env = {**other_variables, "HOME": str(home), "PATH": search_path(runner)}
-    command = [str(runner.bin / "ansible-test"), "sanity", "--venv", "--junit", "--color", "no"]
-    with (home / "lock").open("w", encoding="utf-8") as lock:
+def sanity(directory: Path, *options: str) -> None:
+    """Run sanity tests on a copy in a directory, and fail if they find a problem."""
+    tree = directory.joinpath(*NAMESPACE)
+    copy_tree(ROOT, of_collection(tracked(ROOT)), tree)
+    CACHE.mkdir(parents=True, exist_ok=True)
+    other_variables = {key: value for key, value in os.environ.items() if not key.startswith("ANSIBLE_")}
+    env = {**other_variables, "HOME": str(CACHE), "PATH": search_path()}
+    command = [PROGRAMS / "ansible-test", "sanity", "--venv", "--junit", "--color", "no", *options]
+    # The runs share the environments that ansible-test creates.
+    with (CACHE / "lock").open("w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        copy_tree(runner.root, of_collection(tracked(runner.root)), tree)
-        runs = zip(("sanity", "sanity-import"), quick_runs() if runner.quick else [()])
-        code = max(runner.run(name, [*command, *options], cwd=tree, env=env) for name, options in runs)
-        counts = of_junit((tree / "tests" / "output" / "junit").glob("*.xml"))
-    return drop_unavailable(counts).with_exit(code, "ansible-test sanity")
+        prepare_home(CACHE)
+        subprocess.run(command, cwd=tree, env=env, stdin=subprocess.DEVNULL, check=True)
+    assert of_junit(tree.glob("tests/output/junit/*.xml")).passed
