@@ -4,7 +4,7 @@ PYTHON ?= python3
 VENV := .venv/bin
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all lint unit bench soak lab-up lab-down docs build clean venv venv-demo
+.PHONY: help demo test test-all test-next-ansible lint unit bench soak lab-up lab-down docs build clean venv venv-demo
 
 help: ## list all targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1#\2/p' $(MAKEFILE_LIST) | awk -F'#' '{printf "  make %-12s %s\n", $$1, $$2}'
@@ -17,6 +17,11 @@ test: venv ## run the quick tier, as CI does (root)
 
 test-all: venv ## run all parts that have not passed with these files, or those in PARTS (root)
 	@$(VENV)/python -m tools.run_tests --tier test-all --resume $(PARTS)
+
+test-next-ansible: venv ## run the unit tests and the quick lab tests with the newest pre-release of ansible-core (root)
+	@rm .venv/.test.stamp  # so that the next target installs the pinned version again
+	@$(VENV)/python -m pip install --quiet --upgrade --pre ansible-core
+	@$(VENV)/python -m tools.run_tests unit quick
 
 lint: venv ## check format, style, types, and documentation
 	@$(VENV)/python -m tools.run_tests lint

@@ -11,6 +11,7 @@ import sys
 import time
 
 import pytest
+import yaml
 
 from tools.link import ROOT
 from tools.testing.parts import FULL, LAB_TESTS, QUICK
@@ -149,3 +150,8 @@ def test_coverage_names_what_has_not_run(tmp_path):
     record.write_text("module kvm_a\nplaybook a\nplaybook a\nrole other\n")
     missing = "role a: no test of this part has run it; give one the marker"
     assert coverage(tmp_path, kinds, record) == Counts(2, [missing])
+
+
+def test_workflow_has_all_parts():
+    jobs = yaml.safe_load((ROOT / ".github/workflows/tests.yml").read_text())["jobs"]
+    assert jobs["part"]["strategy"]["matrix"]["part"] == list(FULL)
