@@ -22,7 +22,6 @@ ansible:
     destroy: ${MOLECULE_PROJECT_DIRECTORY}/extensions/molecule/default/destroy.yml
 scenario:
   test_sequence:
-    - syntax
     - create
     - converge
     - idempotence

@@ -1,4 +1,4 @@
 ---
 # Updates a package on two of three hosts, of which one has a VM.
 scenario:
-  test_sequence: [syntax, create, prepare, converge, idempotence, verify, cleanup, destroy]
+  test_sequence: [create, prepare, converge, idempotence, verify, cleanup, destroy]

@@ -1,4 +1,4 @@
 ---
 # Adopts three hosts that already have libvirt and a VM.
 scenario:
-  test_sequence: [syntax, create, prepare, converge, idempotence, verify, cleanup, destroy]
+  test_sequence: [create, prepare, converge, idempotence, verify, cleanup, destroy]

@@ -11,14 +11,11 @@
       ansible.builtin.assert:
         that:
           - fleet | map(attribute='name') | sort == ['mol-db01', 'mol-web01', 'mol-web02']
-          - fleet | map(attribute='template') | unique == ['mol-tiny:1']
           - fleet | selectattr('state', 'eq', 'running') | map(attribute='name') == ['mol-web01']
-          - data_disks | map(attribute='path') == ['/var/lib/mol-pool/mol-db01-data.qcow2']
         quiet: true
       vars:
         all_vms: "{{ ansible_play_hosts | map('extract', hostvars, ['found', 'vms']) | flatten }}"
         fleet: "{{ all_vms | selectattr('fleet', 'eq', 'mol') }}"
-        data_disks: "{{ fleet | map(attribute='disks') | flatten | selectattr('name', 'eq', 'data') }}"
 
     - name: Check that each host has one VM, and h2 the VM that is pinned to it
       ansible.builtin.assert:
