@@ -8,9 +8,11 @@ from __future__ import annotations
 import re
 import shlex
 import subprocess
+from dataclasses import replace
 
 import pytest
 import yaml
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.access import plan_access
 
 from tests.integration.playbooks.running import ROOT, run_command, run_playbook
 from tests.integration.support.access import (
@@ -30,6 +32,7 @@ from tests.integration.support.access import (
 )
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.monitoring import TEXTFILE, gauges, monitoring
+from tests.unit.plugins.plugin_utils.cluster.pictures import cluster
 from tools.pages import commands
 
 APPLY, LIST, LOG = commands("access.md")
@@ -77,6 +80,16 @@ def create(run_module, vms=VMS):
     assert_success(run_module("h1", "kvm_fleet", vms=vms, defaults=DEFAULTS))
 
 
+def enforce(run_module):
+    """Apply the grants to h1 with the planner and the module of the role, which is faster than a playbook."""
+    vms = assert_success(run_module("h1", "_host_state", parts=["ha"]))["state"]["vms"]
+    facts = {"h1": {"_access": assert_success(run_module("h1", "_access", name="h1", state="read"))}}
+    picture = cluster("access_control", {"h1": vms}, facts=facts, grants=GRANTS)
+    plan = plan_access(replace(picture, members=["h1"], dead=[], settings_of=lambda _name: {"peer_uri": None}))
+    (step,) = [step for step in plan.steps if step["name"] == "configure"]
+    assert_success(run_module("h1", "_access", name="h1", state="present", rules=step["rules"], admins=step["admins"]))
+
+
 def plan_of(done):
     return [line["summary"] for _host, result in done.results("_access") for line in result["plan"]]
 
@@ -93,6 +106,7 @@ def test_users_see_only_their_vms(lab, run_module):
     assert re.findall(rf"{PREFIX}\w+", listed) == [ALICE]
 
 
+@pytest.mark.debian12
 def test_table(lab, run_module, run):
     create(run_module)
     assert plan_of(run("site", "--tags=access", "--check")) == plan_of(run("site", "--tags=access"))
@@ -103,10 +117,11 @@ def test_table(lab, run_module, run):
     assert run("site", "--tags=access").changed == {"h1": 0}
 
 
-def test_log(lab, run_module, run):
+@pytest.mark.debian12
+def test_log(lab, run_module):
     """A list logs nothing, however many VMs it hides."""
     create(run_module)
-    run("site", "--tags=access")
+    enforce(run_module)
     cursor = lab.exec("h1", "journalctl", "-n0", "--show-cursor").split()[-1]
     for command in ("list --all", f"reset {ALICE}", f"undefine {ALICE}", *[f"start {LENA}"] * 2, "list --all"):
         virsh(lab, "h1", "alice", command)
@@ -123,8 +138,8 @@ def test_log(lab, run_module, run):
     assert ("access denied" in own) != can_filter
 
 
-def test_rights_follow_the_inventory(lab, run):
-    run("site", "--tags=access")
+def test_rights_follow_the_inventory(lab, run_module, run):
+    enforce(run_module)
     run("provision", kvm_vms=VMS[:2])
     assert visible(lab, "h1", "alice") == [ALICE]
     lab.exec("h1", "virsh", f"destroy {ALICE}; domrename {ALICE} {ALICE}2")
@@ -144,9 +159,9 @@ def test_rights_follow_the_inventory(lab, run):
     assert visible(lab, "h1", "paul") == [LENA, PAUL]
 
 
-def test_revocation_reaches_open_connections(lab, run_module, run):
+def test_revocation_reaches_open_connections(lab, run_module):
     create(run_module, VMS[:1])
-    run("site", "--tags=access")
+    enforce(run_module)
     script = (
         f"import libvirt; vm = libvirt.open('qemu:///system').lookupByName('{ALICE}'); print(vm.reset(), flush=True);"
         "input(); vm.reset()"
@@ -160,8 +175,8 @@ def test_revocation_reaches_open_connections(lab, run_module, run):
     assert re.search(r"not updated on h2, h3: the rights that .*group t-staff lost are NOT REVOKED", done.output)
 
 
-def test_returned_desktop(lab, run):
-    run("site", "--tags=access")
+def test_returned_desktop(lab, run_module, run):
+    enforce(run_module)
     pools, name = [{"name": f"{PREFIX}desk", "size": 1, "timeout": 1}], f"{PREFIX}desk-01"
     values = {"kvm_vm_pools": pools, "kvm_assign_pool": pools[0]["name"]}
     values["kvm_vm_defaults"] = {key: value for key, value in DEFAULTS.items() if key != "state"}
@@ -174,11 +189,12 @@ def test_returned_desktop(lab, run):
     assert (visible(lab, "h1", "alice"), visible(lab, "h1", "lena")) == ([], [name])
 
 
-def test_vm_with_a_filter(lab, run_module, run):
+@pytest.mark.debian12
+def test_vm_with_a_filter(lab, run_module):
     """Its user cannot remove the filter, and therefore cannot stop the VM by force."""
     group = lab.libvirt("h1").nwfilterDefineXML(f"<filter name='{PREFIX}filter'/>")
     create(run_module, [{**VMS[0], "nics": [{"network": "default", "filter": {"name": group.name()}}]}])
-    run("site", "--tags=access")
+    enforce(run_module)
     port = re.findall(r"vnet\d+", lab.domain("h1", ALICE).XMLDesc())[0]
     for command in (f"destroy {ALICE}", f"nwfilter-binding-delete {port}"):
         assert "access denied" in virsh(lab, "h1", "alice", command)
@@ -224,19 +240,19 @@ def test_no_step_gives_more_rights(lab, run):
     assert "defined from" in lab.exec("h1", "virsh", NEW_NETWORK)
 
 
-def test_users_are_shut_out_if_the_driver_is_lost(lab, run):
+def test_users_are_shut_out_if_the_driver_is_lost(lab, run_module):
     """An upgrade or another tool has replaced libvirtd.conf."""
-    run("site", "--tags=access")
+    enforce(run_module)
     assert virsh(lab, "h1", "alice", "uri") == "qemu:///system"
     lab.exec("h1", "sh", "-c", "sed -i /^access_drivers/d /etc/libvirt/libvirtd.conf; systemctl restart libvirtd")
     assert "failed to connect" in virsh(lab, "h1", "alice", "uri")
-    run("site", "--tags=access")
+    enforce(run_module)
     assert virsh(lab, "h1", "alice", "uri") == "qemu:///system"
 
 
-def test_driver_of_the_administrator_stays(lab, run_module, run):
+def test_driver_of_the_administrator_stays(lab, run_module):
     lab.exec("h1", "sh", "-c", """echo 'access_drivers = [ "polkit" ]' >> /etc/libvirt/libvirtd.conf""")
-    run("site", "--tags=access")
+    enforce(run_module)
     assert_success(run_module("h1", "_access", name="h1", state="absent"))
     kept = lab.exec("h1", "grep", "-c", "^access_drivers", "/etc/libvirt/libvirtd.conf", check=False)
     lab.exec("h1", "sh", "-c", "sed -i /^access_drivers/d /etc/libvirt/libvirtd.conf; systemctl restart libvirtd")
