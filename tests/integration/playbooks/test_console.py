@@ -17,7 +17,7 @@ import yaml
 
 from tests.integration.playbooks.running import INVENTORY, run_command, run_playbook
 from tests.integration.support.browser import until
-from tests.integration.support.consoles import connect, install, link_to, redeem, request
+from tests.integration.support.consoles import connect, install, link_to, redeem, request, uninstall
 from tests.integration.support.fixtures import assert_success
 from tools.pages import commands
 
@@ -28,10 +28,10 @@ REFUSED, GONE, LIMITED = 403, 410, 429
 
 
 @pytest.fixture(scope="module")
-def service(prepared_host):
+def service(prepared_host, run_module):
     install("h1")
     yield
-    install("h1", kvm_web_console=False)
+    uninstall(run_module, "h1")
 
 
 def consoles(vm, dest, *names, **options):
@@ -42,6 +42,7 @@ def consoles(vm, dest, *names, **options):
 
 
 @pytest.mark.quick
+@pytest.mark.debian12
 def test_playbook_shows_a_link_that_works_once(service, vm, lab, tmp_path):
     vm.ensure(**TINY)
     command = f"{OPEN.replace('web01', vm.name)} --limit h1"
@@ -130,6 +131,7 @@ def test_check_mode_creates_no_link_and_no_file(service, vm, lab, tmp_path):
     assert checked["plan"] == consoles(vm, tmp_path / "new", screenshot=True)[0]["plan"]
 
 
+@pytest.mark.debian12
 def test_offer_follows_the_devices(vm, tmp_path):
     devices = {
         "bare": {"graphics": [], "videos": [], "serials": [], "consoles": []},

@@ -11,7 +11,7 @@ import pytest
 
 from tests.integration.support.browser import chromium, until
 from tests.integration.support.cleaning import remove_all
-from tests.integration.support.consoles import AUTHORITY, install, link_to
+from tests.integration.support.consoles import AUTHORITY, install, link_to, uninstall
 from tests.integration.support.fixtures import TEMPLATE, assert_success
 from tests.integration.support.guests import run_in_guest
 from tests.integration.support.vms import Vm
@@ -30,11 +30,11 @@ SCREEN = """(() => {
 
 
 @pytest.fixture(scope="module")
-def browser(prepared_host, tmp_path_factory):
+def browser(prepared_host, run_module, tmp_path_factory):
     install("h1,h2")
     with chromium(tmp_path_factory.mktemp("chromium"), AUTHORITY) as started:
         yield started
-    install("h1,h2", kvm_web_console=False)
+    uninstall(run_module, "h1", "h2")
 
 
 @pytest.fixture

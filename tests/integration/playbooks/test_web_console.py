@@ -8,16 +8,17 @@ from __future__ import annotations
 import pytest
 
 from tests.integration.playbooks.running import run_command
-from tests.integration.support.consoles import INSTALL, install, request
+from tests.integration.support.consoles import INSTALL, install, request, uninstall
+from tests.integration.support.fixtures import assert_success
 
 OWN = {"kvm_console_certificate": "/root/t-console.pem", "kvm_console_key": "/root/t-console.key"}
 FINGERPRINT = "openssl x509 -noout -fingerprint"
 
 
 @pytest.fixture(autouse=True)
-def removed(lab):
+def removed(lab, run_module):
     yield
-    install("h1", kvm_web_console=False)
+    uninstall(run_module, "h1")
     lab.exec("h1", "rm", "-f", *OWN.values())
 
 
@@ -45,7 +46,7 @@ def test_site_has_no_task_of_the_role_unless_it_is_enabled():
     assert (run.code, "web_console" in run.output) == (0, False)
 
 
-def test_install_renew_and_remove(lab):
+def test_install_renew_and_remove(lab, run_module):
     checked = install("h1", "--check", "--diff")
     assert files(lab) == []
     assert plans(install("h1")) == plans(checked)
@@ -59,7 +60,7 @@ def test_install_renew_and_remove(lab):
     install("h1", kvm_web_console=False)
     assert (files(lab), request(lab, "h2", "/")[0]) == ([], 0)
     assert "kvmops_console" not in lab.exec("h1", "nft", "list", "tables")
-    assert install("h1", kvm_web_console=False).changed == {"h1": 0}
+    assert not assert_success(run_module("h1", "_web_console", name="h1", state="absent"))["changed"]
 
 
 def test_own_certificate_port_and_clients(lab):
@@ -81,8 +82,6 @@ def test_own_certificate_port_and_clients(lab):
     ("variables", "message"),
     [
         ({"kvm_console_port": 22, "kvm_console_clients": ["10.77.0.0/24"]}, "port 22 is in use"),
-        (OWN, "cannot be read"),
-        (dict.fromkeys(OWN, "/etc/hostname"), "are not a PEM certificate"),
         ({"kvm_console_clients": ["office"]}, "write addresses like"),
         ({"kvm_web_console": "maybe"}, "kvm_web_console"),
     ],
@@ -90,3 +89,12 @@ def test_own_certificate_port_and_clients(lab):
 def test_bad_settings_change_nothing(lab, variables, message):
     assert message in install("h1", code=2, **variables).failures()[0]
     assert files(lab) == []
+
+
+@pytest.mark.parametrize(
+    ("path", "message"), [("/root/t-missing", "cannot be read"), ("/etc/hostname", "are not a PEM certificate")]
+)
+def test_bad_certificate_changes_nothing(lab, run_module, path, message):
+    result = run_module("h1", "_web_console", name="h1", state="present", certificate=path, key=path)
+    assert (result["failed"], files(lab)) == (True, [])
+    assert message in result["msg"]

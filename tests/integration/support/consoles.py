@@ -36,6 +36,11 @@ def install(hosts, *options, code=0, **variables):
     return run
 
 
+def uninstall(run_module, *hosts):
+    for host in hosts:
+        assert_success(run_module(host, "_web_console", name=host, state="absent"))
+
+
 def request(lab, client, path, method="GET", headers=None, address="h1:6080"):
     """Return the status and the text of an answer. The status is 0 if the port is closed."""
     return tuple(
