@@ -54,6 +54,7 @@ def view(**settings):
         ("create", "a", {**NEW, "template": "other"}, "choose one of: big, debian"),
         # No grant has both.
         ("create", "a", {**NEW, "network": "dmz"}, "choose one of: lan"),
+        ("create", "a", {**NEW, "pool": "fast"}, "pool 'fast' is not among yours"),
         ("create", "a", {**NEW, "template": "big"}, "pool is not set"),
         ("create", "tag_web", NEW, "is invalid"),
         *(("create", name, NEW, "not available") for name in ("secret", "h1", "routers", "web", "all", "desk-07")),
@@ -67,6 +68,21 @@ def view(**settings):
 def test_refusals(action, name, options, message):
     with pytest.raises(Refusal, match=message):
         order_for(view(), Request(action, name, options))
+
+
+def test_hidden_and_missing_vm_get_the_same_answer():
+    answers = []
+    for name in ("Secret", "missing"):
+        with pytest.raises(Refusal, match="is not among your VMs") as refusal:
+            order_for(view(), Request("stop", name, {}))
+        answers.append(str(refusal.value).replace(name, "NAME"))
+    assert answers[0] == answers[1]
+
+
+def test_viewer_cannot_start_a_vm():
+    grants = [{"level": "viewer", "users": ["ann"], "vms": ["xenial"]}]
+    with pytest.raises(Refusal, match="you have viewer"):
+        order_for(view(access=grants), Request("start", "xenial", {}))
 
 
 def test_error_with_a_hidden_vm_is_only_logged():
