@@ -117,6 +117,10 @@ def test_rule_is_repaired_with_the_vm_that_can_move(needs, values, reason):
     assert f"Not moved ({reason}): a." in plan.notes
 
 
+def test_move_names_the_broken_rule():
+    assert "a moves from h1 to h2: it breaks rule 'pair'." in planned(on_h1(*"ab"), affinity=APART).notes
+
+
 def test_rule_that_pins_break_is_reported():
     plan = planned(on_h1(*"abc"), affinity=APART, listed=[{"name": name, "host": "h1"} for name in "ab"])
     assert moves(plan) == {"c": "h2"}
