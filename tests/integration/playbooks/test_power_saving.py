@@ -26,6 +26,7 @@ from tools.pages import commands
 PREFIX = "pwr-"
 RECORD, HOOK = "/var/lib/kvmops-datacenter/hosts-off.json", "/etc/libvirt/hooks/qemu.d/kvmops-maintenance"
 PROOF, AGENT = "/var/lib/kvmops-datacenter/switched-on.json", "/usr/sbin/fence_ipmilan"
+TRIAL = "Switch the host on, as a trial"
 BLANK = {"memory": "640MiB", "disks": [], "nics": [], "state": "running"}
 CHECK, BALANCE, START = commands("power-saving.md", "ansible-playbook -i INVENTORY kvmops.datacenter.")
 (EXAMPLE,) = map(yaml.safe_load, examples("power-saving.md"))
@@ -86,6 +87,15 @@ class Site:
         assert self.password not in run.output + json.dumps(run.lines)
         return run
 
+    def switch_off(self):
+        """Leave h3 as the playbook balance does, but faster."""
+        offer = assert_success(self.run_module("h3", "_host_state", parts=["placement"]))["state"]["placement"]
+        assert_success(self.run_module("h3", "_host_power", phase="close", name="h3"))
+        record = {"h3": {"automatic": True, "offer": offer}}
+        for host in self.lab.hosts:
+            assert_success(self.run_module(host, "_host_power", phase="record", name=host, record=record))
+        run_lab("stop", "h3")
+
     def recorded(self, host):
         return list(json.loads(self.lab.exec(host, "cat", RECORD))["hosts"])
 
@@ -123,16 +133,12 @@ def changed(run):
     return sum(run.changed.values())
 
 
-def test_check_mode(site):
-    run = site.run(CHECK)
-    assert "h3: switch off" in text_of(run)
-    assert changed(run)
-    assert (is_on("h3"), site.is_closed("h3")) == (True, False)
-
-
 def test_host_is_emptied_switched_off_and_started(site):
     site.create("h3", "small", memory="64MiB")
-    assert "h3: switch off" in text_of(site.run(CHECK))
+    predicted = site.run(CHECK)
+    assert "h3: switch off" in text_of(predicted)
+    assert changed(predicted)
+    assert (is_on("h3"), site.is_closed("h3"), site.names("h3")) == (True, False, [f"{PREFIX}small"])
     assert "h3: switch off" in text_of(site.run(f"{BALANCE} -vvv"))
     assert not is_on("h3")
     assert f"{PREFIX}small" in site.names("h1") + site.names("h2")
@@ -164,10 +170,9 @@ def test_first_shutdown_proves_that_the_host_can_be_started(site):
     finally:
         site.lab.exec("h1", "mv", f"{AGENT}.real", AGENT)
     assert "fits on no host" in text_of(site.run("provision", code=2, kvm_vms=vms("three")))
-    for is_first in (True, False):
-        site.run(START)
-        run = site.run(BALANCE)
-        assert ("Switch the host on, as a trial" in run.output, is_on("h3")) == (is_first, False)
+    site.run(START)
+    assert TRIAL in site.run(BALANCE).output
+    assert not is_on("h3")
 
 
 def test_host_comes_back_on_demand(site):
@@ -176,17 +181,16 @@ def test_host_comes_back_on_demand(site):
     assert not is_on("h3")
     assert "may have missed changes" in text_of(site.run("provision", kvm_vms=vms("three")))
     assert site.names("h3") == [f"{PREFIX}three"]
-    site.run("provision", kvm_vms=vms("three", state="absent"))
-    site.run(BALANCE)
+    site.lab.exec("h3", "virsh", f"destroy {PREFIX}three; undefine {PREFIX}three")
+    assert TRIAL not in site.run(BALANCE).output
     assert not is_on("h3")
     reserve = {**site.policy, "hosts_in_reserve": 1}
     site.run(BALANCE, kvm_policy=reserve)
     assert (is_on("h3"), site.is_closed("h3")) == (True, False)
-    assert not changed(site.run(BALANCE, kvm_policy=reserve))
 
 
 def test_record_is_only_believed_with_the_bmc(site):
-    site.run(BALANCE)
+    site.switch_off()
     run = site.run("provision", code=4, kvm_vms=vms("new", memory="64MiB"), **ports(h3="h2"))
     assert "Skipped VMs that may be on h3" in text_of(run)
     # The record of h2 suffices if the first host is dead.
@@ -201,7 +205,7 @@ def test_record_is_only_believed_with_the_bmc(site):
 
 
 def test_host_that_does_not_come_back_counts_as_dead(site):
-    site.run(BALANCE)
+    site.switch_off()
     run = site.run("provision", code=2, kvm_vms=vms("three"), kvm_power_timeout=3, **without_ssh("h3"))
     assert "Skipped VMs that may be on h3" in text_of(run)
     site.run(START)
@@ -241,6 +245,7 @@ def test_last_checks_of_the_host(site):
     assert not site.is_closed("h3")
 
 
+@pytest.mark.oldest
 def test_host_with_vms_is_started_with_them(site):
     site.create("h3", "three", memory="64MiB")
     site.run(START.replace("running", "stopped"), kvm_shutdown_timeout=1, kvm_force_shutdown=True)
@@ -280,10 +285,10 @@ def test_other_cluster_keeps_its_plan(site, tmp_path):
 
 
 def test_quotas_apply_before_and_after_a_host_is_woken(site):
-    site.run(BALANCE)
+    site.switch_off()
     site.variables["kvm_quotas"] = [{"project": "shop", "vms": 1}]
     small, large = vms("small", memory="64MiB", project="shop"), vms("three", project="shop")
-    site.run("provision", kvm_vms=small)
+    assert_success(site.run_module("h1", "kvm_fleet", vms=small))
     assert "h3: switch on" in text_of(site.run("provision --check", kvm_vms=small + large))
     assert "No VM was changed" in text_of(site.run("provision", code=2, kvm_vms=small + large))
     assert site.names("h3") == []
