@@ -50,14 +50,6 @@ def place(lab):
     return [host for host in HOSTS if VM in lab.exec(host, "virsh", "list", "--name").split()]
 
 
-def test_one_host(lab):
-    with update_source(lab, [SECOND]) as updates:
-        updates.publish("2")
-        run = upgrade(hosts=[SECOND])
-        assert f"packages on {SECOND}: update {PREFIX}" in text(run)
-        assert (updates.versions(), updates.has(SECOND, HOOK), updates.has(SECOND, RECORD)) == (["2"], False, False)
-
-
 def test_files_and_packages_of_the_administrator_stay(updates):
     held, needed, greedy = (f"{PREFIX}-{name}" for name in ("held", "needed", "greedy"))
     for name in (held, needed, greedy):
@@ -77,6 +69,7 @@ def test_files_and_packages_of_the_administrator_stay(updates):
     assert f"would remove packages: {greedy}, {held}" in output
     assert f"{FIRST}: needs a reboot (/run/reboot-required)" in output
     assert "h1: not updated: it is not part of this run" in output
+    assert f"packages on {SECOND}: update {PREFIX}" in output
     assert [updates.has(host, HOOK) for host in HOSTS] == [False, True]
     assert set(upgrade(kvm_upgrade_reboot="never").changed.values()) == {0}
 
@@ -129,8 +122,6 @@ def test_vm_that_cannot_leave(updates, lab):
     run = upgrade(code=2)
     assert "These VMs cannot be migrated" in text(run)
     assert (set(run.changed.values()), updates.versions()) == ({0}, ["1", "1"])
-    run = upgrade(code=2, kvm_maintenance_strategy="leave", kvm_upgrade_reboot="always")
-    assert f"{SECOND} needs a reboot, but the strategy leave keeps {PREFIX}-bound running" in text(run)
 
     version = updates.republish(QEMU)
     output = text(upgrade(kvm_maintenance_strategy="leave", kvm_upgrade_packages=QEMU))

@@ -61,6 +61,12 @@ def test_steps_of_a_host(found, values, expected):
     assert steps({"h1": {}, "h2": found, "h3": {}}, **values) == expected
 
 
+@pytest.mark.parametrize(("reboot", "expected"), [("if_needed", True), ("never", False)])
+def test_rehearsal_learns_of_the_reboot(reboot, expected):
+    found = picture({"h1": {**UPDATES, "reboot": ["libc6"]}, "h2": {}, "h3": {}}, reboot=reboot)
+    assert upgrade.plan_preparation(found).parts["h1"]["reboots"] == expected
+
+
 def test_interrupted_host_comes_first_and_then_the_oldest_qemu():
     found = {"h1": {**UPDATES, "qemu": NEW}, "h2": UPDATES, "h3": {**OURS, "qemu": NEW, "new_qemu": NEW}}
     assert steps(found) == "return:h3 rehearse evacuate:h2 update:h2 return:h2 evacuate:h1 update:h1 return:h1"
