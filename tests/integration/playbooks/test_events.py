@@ -51,6 +51,7 @@ def lifecycle(*names):
     return [f"lifecycle {name}" for name in names]
 
 
+@pytest.mark.debian12
 def test_life_cycle_and_watchdog(lab, run_module):
     domain, hanging = define(lab, "a"), with_watchdog(lab, "hanging")
     for action in (hanging.create, domain.create, domain.suspend, domain.resume, domain.destroy, domain.create):

@@ -14,7 +14,7 @@ import time
 import pytest
 
 from tests.integration.playbooks.running import play, run_command
-from tests.integration.support.fixtures import TEMPLATE
+from tests.integration.support.fixtures import TEMPLATE, assert_success
 from tests.integration.support.guests import run_in_guest
 from tests.integration.support.marks import memory_pool
 from tests.integration.support.monitoring import (
@@ -51,6 +51,10 @@ def install(*options, code=0, **variables):
     return run
 
 
+def configure(run_module, state):
+    return run_module("h1", "_monitoring", name="h1", state=state)
+
+
 def plans(run):
     return [line["summary"] for _host, result in run.results("_monitoring") for line in result["plan"]]
 
@@ -82,7 +86,7 @@ def test_install_change_and_remove(lab, run_module):
     wait_until(lambda: gauges(lab.exec("h1", "cat", LINK))["sample_timestamp_seconds"] > first)
 
     lab.exec("h1", "systemctl", "stop", "kvmops-events")
-    assert plans(install()) == ["start kvmops-events.service"]
+    assert [line["summary"] for line in configure(run_module, "present")["plan"]] == ["start kvmops-events.service"]
     install(kvm_metrics_directory="/var/tmp/t monitoring/", kvm_history_size="16m")
     assert "kvmops_libvirt_up" in lab.exec("h1", "cat", "/var/tmp/t monitoring/kvmops.prom")
     assert LINK not in files(lab)
@@ -91,12 +95,12 @@ def test_install_change_and_remove(lab, run_module):
     lab.exec("h1", "rmdir", "/var/tmp/t monitoring")
     assert files(lab) == []
     assert lab.exec("h1", "systemctl", "is-active", "kvmops-events", check=False).strip() == "inactive"
-    assert install(kvm_monitoring=False).changed == {"h1": 0}
+    assert not assert_success(configure(run_module, "absent"))["changed"]
     assert history(run_module, ["h1"])["hosts"]["h1"]["installed"] is False
     assert "host" in sql(lab, "h1", "SELECT kind FROM objects")
 
     sql(lab, "h1", "PRAGMA user_version = 2")
-    assert "from a later version" in install(code=2).output
+    assert "from a later version" in configure(run_module, "present")["msg"]
     assert "kvm_history_size 1MiB is out of range" in install(code=2, kvm_history_size="1MiB").output
     assert files(lab) == []
 
@@ -122,6 +126,7 @@ def bracketed_sample(lab, vm):
 
 
 @pytest.mark.usefixtures("monitored")
+@pytest.mark.debian12
 def test_figures_agree_with_proc_and_virsh(lab, run_module, vm):
     options = {"template": TEMPLATE, "vcpus": 2, "nics": [{"network": "default"}], "balloon": {"stats_period": 1}}
     vm.ensure(state="running", wait_for="ip", timeout=600, **options)
@@ -186,6 +191,7 @@ def start_migration(lab, domain):
 
 
 @pytest.mark.usefixtures("monitored")
+@pytest.mark.debian12
 def test_sample_during_a_migration_and_history_after_it(lab, run_module):
     moving, staying = define(lab, "moving", "dirty.img", memory=160), define(lab, "staying")
     name, uuid = moving.name(), moving.UUIDString()

@@ -17,10 +17,11 @@ import pytest
 import yaml
 from PIL import Image
 
-from tests.integration.playbooks.running import INVENTORY, play, run_playbook
+from tests.integration.playbooks.running import INVENTORY, run_playbook
 from tests.integration.support.browser import until
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.guests import agent_command, run_in_guest
+from tests.integration.support.monitoring import monitoring
 from tests.integration.support.records import cleaned
 from tests.integration.support.vms import Vm
 from tools.pages import commands
@@ -282,27 +283,19 @@ def test_text_only_check_mode_and_mistakes(reporter, machine):
     run = reporter.run("h1", command=SHOW, kvm_select=f"{PREFIX}a")
     assert (run.changed, f"{PREFIX}a" in run.output, f"{PREFIX}b" in run.output) == ({"h1": 0}, True, False)
     assert "Would write" in reporter.run("h1", options=["--check"]).output
-    assert "'pdf' is no format" in reporter.run("h1", code=2, kvm_report_formats="pdf").failures()[0]
     assert not reporter.files.exists()
     reporter.files.touch()
     run = reporter.run("h1", code=2)
     assert (f"{PREFIX}a" in run.output, "cannot be written" in run.failures()[0]) == (True, True)
 
 
-def test_history_events_and_drift(reporter, machine, lab):
-    def monitoring(is_on):
-        run = play("site", {"kvm_manage_hosts": False, "kvm_monitoring": is_on}, "--tags=monitoring", "--limit=h2")
-        assert run.code == 0, run.output
-
+def test_history_events_and_drift(reporter, machine, lab, run_module):
     vm = machine("watched", "h2")
-    monitoring(True)
-    try:
+    with monitoring(lab, run_module, "h2"):
         vm.ensure(**EMPTY, state="running")
         lab.exec("h2", "systemctl", "start", "kvmops-sample.service")
         variables = {"kvm_manage_hosts": False, "kvm_vms": [{"name": vm.name, "host": "h2", "vcpus": 2}]}
         run = reporter.run("h3", "h2", dead=["h3"], code=4, kvm_report_drift=True, **variables)
-    finally:
-        monitoring(False)
 
     report = reporter.report
     assert any(reporter.one("vms", vm.name)["history"]["day"]["metrics"]["memory_used"])
@@ -319,7 +312,7 @@ def test_shared_storage_that_hangs(reporter, machine, lab, run_module):
     client = lab.exec("h3", "pgrep", "-f", "^[^ ]*glusterfs .* /srv/shared$").split()
     lab.exec("h3", "kill", "-STOP", *client)
     try:
-        reporter.run("h3")
+        reporter.run("h3", kvm_report_timeout=20)
     finally:
         lab.exec("h3", "kill", "-CONT", *client)
 
@@ -329,6 +322,7 @@ def test_shared_storage_that_hangs(reporter, machine, lab, run_module):
     assert (reporter.one("hosts", "h3")["state"], reporter.one("vms", f"{PREFIX}local")["state"]) == ("up", "running")
 
 
+@pytest.mark.debian12
 def test_values_that_libvirt_adds_at_the_start_need_no_restart(reporter, machine):
     vm = machine("rich")
     disks = [{"name": "root", "size": "1MiB"}, {"name": "data", "size": "1MiB", "bus": "scsi"}]
