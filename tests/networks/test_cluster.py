@@ -81,6 +81,7 @@ def test_bonds_are_refused_if_the_kernel_lacks_them(hosts: Hosts) -> None:
 
 
 @pytest.mark.quick
+@pytest.mark.oldest
 def test_check_mode_predicts_the_changes(hosts: Hosts, original: dict[str, Any]) -> None:
     hosts.shell("h2", "dpkg --remove netplan.io && mkdir -p /etc/netplan")
     predicted = hosts.play(USER_SPACE, *CHECK)

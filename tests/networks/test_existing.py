@@ -57,7 +57,7 @@ def host(hosts: Hosts, request: pytest.FixtureRequest) -> Iterator[str]:
 
 @pytest.mark.parametrize(
     "host",
-    [("h1", NETWORKD), ("h2", NETPLAN), ("h3", IFUPDOWN)],
+    [("h1", NETWORKD), pytest.param(("h2", NETPLAN), marks=pytest.mark.debian12), ("h3", IFUPDOWN)],
     ids=["networkd", "netplan", "ifupdown"],
     indirect=True,
 )

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A lab with bare hosts, and a project directory in which the commands of the documentation run."""
+"""New labs, and a project directory in which the commands of the documentation run."""
 
 from __future__ import annotations
 
@@ -29,15 +29,22 @@ UNCHANGED = {"h1": 0, "h2": 0, "h3": 0}
 VM = "web01"
 
 
-def bare_lab(count: int = 3) -> Lab:
-    """Replace the lab with one whose hosts have neither libvirt nor QEMU."""
+def new_lab(count: int, *options: str) -> Lab:
+    """Replace the lab. Without options, its hosts have all packages."""
     run_lab("down")
-    run_lab("up", "--bare", f"--hosts={count}")
+    run_lab("up", f"--hosts={count}", *options)
     lab = Lab()
     for host in lab.hosts[:count]:
-        assert not re.search("libvirt|qemu", lab.exec(host, "dpkg-query", "--show"))
         add_user(lab, host)
         save_bytecode(lab, host)
+    return lab
+
+
+def bare_lab(count: int = 3) -> Lab:
+    """Replace the lab with one whose hosts have neither libvirt nor QEMU."""
+    lab = new_lab(count, "--bare")
+    for host in lab.hosts[:count]:
+        assert not re.search("libvirt|qemu", lab.exec(host, "dpkg-query", "--show"))
     return lab
 
 
@@ -69,6 +76,10 @@ class Cluster:
     @property
     def authorities(self) -> Path:
         return self.directory / ".local/share/kvmops/ca/kvm_hosts"
+
+    def poll_slowly(self) -> None:
+        """With its default interval of 1 ms, Ansible takes CPU time from the hosts for which it waits."""
+        (self.directory / "ansible.cfg").write_text("[defaults]\ninternal_poll_interval = 0.01\n")
 
     def run(self, command: str, code: int = 0) -> str:
         """Run a command, and return its output as one line."""

@@ -71,6 +71,7 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Cluster:
     lab = bare_lab(2)
     project = Cluster(tmp_path_factory.mktemp("home"), lab)
     project.inventory.write_text(examples("adopt.md")[0])
+    project.poll_slowly()
     settings = {"libvirtd": {"host_uuid_source": "machine-id"}}
     project.set_variables(**LAB_VARIABLES, ansible_pipelining=True, kvm_libvirt_settings=settings)
     project.set_variables(kvm_allow_emulation=True, kvm_host_profile="minimal")
