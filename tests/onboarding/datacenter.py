@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two hosts on which the playbook site has applied each of its parts. The VMs have no guests."""
+"""Inventories for two hosts that have all packages."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from tests.ha.support import Cluster, DirectLab
 from tests.integration.playbooks.running import Run
 from tests.integration.support.fixtures import DIRTY
 from tests.integration.support.lab import run_lab
+from tests.onboarding.support import new_lab
 
 HOSTS = ("h1", "h2")
 _DISK = [{"name": "root", "size": "4MiB", "cache": "writeback"}]
@@ -72,8 +73,28 @@ VARIABLES: dict[str, Any] = {
 }
 
 
+def two_hosts(directory: Path, **variables: Any) -> Cluster:
+    """Replace the lab, and return an inventory with a local pool and without high availability."""
+    new_lab(len(HOSTS))
+    lab = DirectLab()
+    lab.hosts = HOSTS
+    plain = {
+        "kvm_host_profile": "minimal",
+        "kvm_allow_emulation": True,
+        "kvm_ca_directory": str(directory / "ca"),
+        "kvm_libvirt_settings": {"libvirtd": {"host_uuid_source": "machine-id"}},
+        "kvm_pools": [{"name": "default", "target": "/var/lib/libvirt/images"}],
+        "kvm_lock_pool": "",
+        "kvm_ha": False,
+    }
+    return Cluster(lab, directory, **{**plain, **variables})
+
+
 def new_datacenter(directory: Path) -> Cluster:
-    """Replace the lab, and run the playbook site. With KVMOPS_KEEP_LAB=1, a running lab is used."""
+    """Replace the lab, and let the playbook site apply each of its parts. The VMs have no guests.
+
+    With KVMOPS_KEEP_LAB=1, a running lab is used.
+    """
     if not os.environ.get("KVMOPS_KEEP_LAB"):
         run_lab("down")
     run_lab("up", f"--hosts={len(HOSTS)}")

@@ -1,7 +1,10 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The commands of docs/hosts.md on the cluster of docs/three-hosts.md, while a guest runs."""
+"""The commands of docs/three-hosts.md on bare hosts, and those of docs/hosts.md on the result, while a guest runs.
+
+h1 has Debian 12, and the others have Debian 13.
+"""
 
 from __future__ import annotations
 
@@ -12,15 +15,20 @@ from itertools import permutations
 import pytest
 import yaml
 
-from tests.integration.playbooks.running import Run, run_playbook
-from tests.integration.support.fixtures import assert_success
+from tests.ha.support import eventually
+from tests.integration.playbooks.running import INVENTORY, ROOT, Run, run_playbook
+from tests.integration.support.fixtures import TINY, assert_success
+from tests.integration.support.guests import run_in_guest
 from tests.integration.support.job_templates import run_job_template
 from tests.integration.support.lab import HOSTS, SSH, Lab
 from tests.integration.support.modules import Modules
-from tests.onboarding.support import UNCHANGED, VM, Cluster, commands, examples, is_open, shell
+from tests.integration.support.vms import Vm
+from tests.onboarding.support import LAB_VARIABLES, UNCHANGED, VM, Cluster, bare_lab, commands, examples, is_open, shell
 
+INSTALL, CHECK, SITE, MIGRATE = commands("three-hosts.md")
 ONBOARD, PREFLIGHT, ONBOARD_H1, SHOW_DAYS, RETIRE = commands("hosts.md")
 ALL_PAIRS = set(permutations(HOSTS, 2))
+PING_AGENT = ("virsh", "qemu-agent-command", VM, '{"execute": "guest-ping"}')
 # A root CA, and an intermediate one with an RSA key.
 OWN_AUTHORITY = """
 new() { openssl req -x509 -newkey rsa:2048 -nodes -days 999 -addext keyUsage=critical,keyCertSign,cRLSign "$@"; }
@@ -28,6 +36,75 @@ new -subj /CN=Root -keyout root.key -out root.pem
 new -subj /CN=KVM -keyout ca-key.pem -out ca-cert.pem -CA root.pem -CAkey root.key
 cat root.pem >>ca-cert.pem
 """
+
+
+def requested_packages(lab: Lab, host: str) -> set[str]:
+    return set(lab.exec(host, "apt-mark", "showmanual").split())
+
+
+@pytest.fixture(scope="module")
+def lab() -> Lab:
+    with pytest.MonkeyPatch.context() as environment:
+        environment.setenv("KVMOPS_LAB_RELEASE", "12,13")
+        return bare_lab()
+
+
+@pytest.fixture(scope="module", autouse=True)
+def bare_packages(lab: Lab) -> dict[str, set[str]]:
+    return {host: requested_packages(lab, host) for host in HOSTS}
+
+
+@pytest.fixture(scope="module")
+def installed(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Cluster:
+    """The steps up to the playbook site, with the fewest packages. The tiny guest replaces the cloud image."""
+    cluster = Cluster(tmp_path_factory.mktemp("home"), lab)
+    (inventory,) = examples("three-hosts.md")
+    cluster.inventory.write_text(inventory)
+    cluster.poll_slowly()
+    key = "/var/lib/kvmops-lab/id_ed25519.pub"
+    for name, target in {"images/debian-12-genericcloud-amd64.qcow2": TINY, ".ssh/id_ed25519.pub": key}.items():
+        (cluster.directory / name).parent.mkdir()
+        (cluster.directory / name).symlink_to(target)
+    cluster.set_variables(
+        **LAB_VARIABLES,
+        kvm_host_profile="minimal",
+        kvm_allow_emulation=True,
+        kvm_libvirt_settings={"libvirtd": {"host_uuid_source": "machine-id"}},
+        kvm_vm_defaults={"memory": "128MiB"},
+    )
+    cluster.run(INSTALL)
+    assert "libvirt-daemon-system" in cluster.run(CHECK)
+    assert "libvirt" not in lab.exec("h1", "dpkg-query", "--show")
+    assert re.search(r"web01: define VM .*; on h1 at 192\.168\.122\.\d+", cluster.run(SITE))
+    # Job templates run with another home directory.
+    cluster.set_variables(kvm_ca_directory=str(cluster.authorities.parent))
+    return cluster
+
+
+@pytest.fixture(scope="module")
+def run_module(lab: Lab) -> Modules:
+    assert lab.hosts
+    return Modules(str(INVENTORY))
+
+
+def boot_id(cluster: Cluster, run_module: Modules) -> str:
+    """Return a value that changes when the guest boots."""
+    host = cluster.vm_host()
+    eventually(lambda: "return" in cluster.lab.exec(host, *PING_AGENT, check=False))
+    return run_in_guest(Vm(cluster.lab, run_module, host, VM), "cat /proc/sys/kernel/random/boot_id")
+
+
+@pytest.fixture(scope="module")
+def first_boot(installed: Cluster, run_module: Modules) -> str:
+    return boot_id(installed, run_module)
+
+
+@pytest.fixture(scope="module")
+def cluster(installed: Cluster, first_boot: str) -> Cluster:
+    """The result of all steps. The guest has booted on h1, and runs on h3."""
+    assert first_boot
+    installed.run(MIGRATE)
+    return installed
 
 
 def connects(lab: Lab, host: str, uri: str) -> bool:
@@ -44,7 +121,7 @@ def migrate(cluster: Cluster, run_module: Modules, destination: str, **options: 
     uri = f"qemu+tls://{destination}/system"
     result = run_module(cluster.vm_host(), "kvm_migrate", False, False, name=VM, destination=uri, **options)
     assert re.search(r"\(live, copies vda.*TLS\)", assert_success(result)["plan"][0]["summary"])
-    assert "return" in cluster.lab.exec(destination, "virsh", "qemu-agent-command", VM, '{"execute": "guest-ping"}')
+    assert "return" in cluster.lab.exec(destination, *PING_AGENT)
 
 
 def plans(run: Run) -> list[tuple[str, str]]:
@@ -60,8 +137,25 @@ def metrics(lab: Lab, host: str, port: int) -> str:
 
 
 @pytest.mark.quick
+@pytest.mark.parametrize(("host", "release"), [("h1", "12"), ("h2", "13")])
+def test_site_installs_the_documented_packages(
+    installed: Cluster, bare_packages: dict[str, set[str]], host: str, release: str
+) -> None:
+    assert shell(installed.lab, host, "cut -d. -f1 /etc/debian_version") == release
+    row = rf"^(?:\| Debian {release}[^|]*)?\| `minimal` \|(.*?)\|"
+    documented = " ".join(re.findall(row, (ROOT / "roles/host_onboarding/README.md").read_text(), re.M)).split()
+    before = bare_packages[host]
+    assert requested_packages(installed.lab, host) - before == set(documented) - before
+
+
+@pytest.mark.quick
+def test_guest_migrates_to_the_newer_release(cluster: Cluster, run_module: Modules, first_boot: str) -> None:
+    assert [host for host in HOSTS if VM in shell(cluster.lab, host, "virsh list --all --name")] == ["h3"]
+    assert boot_id(cluster, run_module) == first_boot
+
+
+@pytest.mark.quick
 def test_user_can_log_in_to_the_migrated_guest(cluster: Cluster) -> None:
-    assert cluster.vm_host() == "h3"
     (address,) = re.findall(r"192\.168\.122\.\d+", shell(cluster.lab, "h3", f"virsh domifaddr {VM} --source agent"))
     options = ["-oStrictHostKeyChecking=no", "-oUserKnownHostsFile=/dev/null", "-oConnectTimeout=120"]
     command = [SSH, "-J", "h3", *options, f"root@{address}", "hostname"]
@@ -73,8 +167,12 @@ def test_hosts_can_only_connect_to_libvirt(cluster: Cluster) -> None:
     assert "uid=" not in cluster.lab.exec("h1", "sh", "-c", "ssh h2 id </dev/null 2>&1", check=False)
 
 
-def test_exporters(cluster: Cluster) -> None:
-    assert "node_memory_MemTotal_bytes" in metrics(cluster.lab, "h3", 9100)
+def test_standard_profile_adds_exporters(cluster: Cluster) -> None:
+    """One host of each release gets the profile."""
+    cluster.set_variables(kvm_host_profile="{{ 'minimal' if inventory_hostname == 'h2' else 'standard' }}")
+    cluster.run(ONBOARD)
+    for host in ("h1", "h3"):
+        assert "node_memory_MemTotal_bytes" in metrics(cluster.lab, host, 9100)
     assert f'libvirt_domain_info_virtual_cpus{{domain="{VM}"' in metrics(cluster.lab, "h3", 9177)
     # The addresses of the storage network are not in the inventory.
     assert [port for port in (22, 9100, 9177, 16514) if is_open(cluster.lab, "h2", "h3-storage", port)] == [22]
@@ -122,7 +220,7 @@ def test_interrupted_rotation_to_the_authority_of_the_user(cluster: Cluster, run
     issuers = [shell(lab, host, f"openssl x509 -noout -issuer -in {certificate}") for host in HOSTS]
     assert [issuer.endswith("KVM") for issuer in issuers] == [True, False, True]
     assert connected(lab, "tls") == ALL_PAIRS
-    migrate(cluster, run_module, "h1")
+    migrate(cluster, run_module, "h3")
 
 
 def test_completed_rotation(cluster: Cluster, run_module: Modules) -> None:
@@ -132,6 +230,7 @@ def test_completed_rotation(cluster: Cluster, run_module: Modules) -> None:
     cluster.run(ONBOARD)
     assert not connects(lab, "h2", with_old_files)
     assert connected(lab, "tls") == ALL_PAIRS
+    migrate(cluster, run_module, "h2")
     migrate(cluster, run_module, "h3")
     job = run_job_template("onboard", {}, cluster.inventory)
     assert (job.code, job.changed) == (0, UNCHANGED), job.output

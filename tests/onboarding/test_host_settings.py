@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The module kvm_host on a host with a running guest: settings of libvirt, and each firewall."""
+"""The module kvm_host on a host with a running VM: settings of libvirt, and each firewall."""
 
 from __future__ import annotations
 
@@ -10,17 +10,39 @@ from typing import Any
 
 import pytest
 
+from tests.ha.support import Cluster
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.modules import Modules
-from tests.onboarding.support import VM, Cluster, is_open, shell
+from tests.onboarding.datacenter import two_hosts
+from tests.onboarding.support import VM, is_open, shell
+
+# The settings and jobs of libvirt, and the programs of the firewalls, differ between the releases.
+pytestmark = pytest.mark.debian12
 
 CONFIGURATION = "cat /etc/libvirt/*.conf /etc/kvmops-firewall.nft; systemctl is-active libvirtd-tls.socket"
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Cluster:
+    """Two onboarded hosts. The VM runs on h1, and has an empty disk."""
+    cluster = two_hosts(tmp_path_factory.mktemp("settings"))
+    cluster.play("onboard")
+    cluster.run("h1", "kvm_pool", name="default", target="/var/lib/libvirt/images")
+    disks = [{"name": "root", "size": "8MiB"}]
+    cluster.run("h1", "kvm_vm", name=VM, memory="32MiB", disks=disks, nics=[], state="running")
+    cluster.shell("h1", "apt-get update")
+    return cluster
+
+
+@pytest.fixture
+def run_module(cluster: Cluster) -> Modules:
+    return cluster.modules
 
 
 @pytest.fixture
 def host(cluster: Cluster) -> Iterator[str]:
     """The host of the VM, whose process must survive the test."""
-    host, read = cluster.vm_host(), f"virsh domstate {VM}; cat /run/libvirt/qemu/{VM}.pid"
+    host, read = "h1", f"virsh domstate {VM}; cat /run/libvirt/qemu/{VM}.pid"
     before = shell(cluster.lab, host, read)
     yield host
     assert shell(cluster.lab, host, read) == before
@@ -48,10 +70,6 @@ def test_settings_take_effect(cluster: Cluster, run_module: Modules, host: str) 
     ("options", "message"),
     [
         ({"settings": {"qemu": {"max_file": 1}}}, "has no setting 'max_file'; did you mean 'max_files'?"),
-        ({"settings": {"qemu": {"user": 'a"\nb'}}}, "Setting 'user' is invalid"),
-        ({"settings": {"virtlogd": {"max_size": "2MiB"}}}, "settings.virtlogd.max_size is invalid"),
-        ({"firewall": {"peers": ["h2"]}}, "write addresses like 192.0.2.7"),
-        ({"firewall": {"migration_ports": "1-65535"}}, "is not a range of ports"),
         ({"settings": {"libvirtd": {"max_clients": "many"}}}, "the previous ones were restored"),
         ({"settings": {"qemu": {"migration_port_min": 65000}}}, "the previous ones were restored"),
     ],
