@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fixtures of the tests on hosts that only have what the collection installs. They replace the lab, and stop it."""
+"""Fixtures of the tests of what differs between the releases of Debian. They replace the lab, and stop it."""
 
 import pytest
 

@@ -5,15 +5,13 @@
 
 import pytest
 
-from tests.ha.support import GUEST, POOL, SETTINGS, TIMEOUTS
+from tests.ha.support import GUEST, POOL, TIMEOUTS
 from tests.integration.support.fixtures import assert_success
 from tests.platforms.support import bare_cluster
 
 HOSTS = ("h1", "h2", "h3")
 VMS = [{"name": f"web0{host[1]}", "host": host, **GUEST, "ha": {"enabled": True, "stop_timeout": 5}} for host in HOSTS]
 POOLS = [{"name": POOL, "target": "/srv/shared", "shared": True}]
-# Debian 12 has these backends in the package of the daemon.
-IS_SPLIT = SETTINGS.releases[0] == "13"
 INACTIVE_POOLS = [
     {"name": "lvm", "type": "logical"},
     {"name": "partitions", "type": "disk", "source": {"devices": ["/dev/sdx"]}},
@@ -32,17 +30,26 @@ def cluster(tmp_path_factory):
     return created
 
 
+@pytest.fixture(scope="module")
+def is_split(cluster):
+    """Whether backends and plugins have their own packages. Debian 12 has most of them in that of the daemon."""
+    return cluster.shell("h1", "cut -d. -f1 /etc/debian_version") != "12"
+
+
+@pytest.mark.debian12
 def test_guests_run_and_a_second_run_changes_nothing(cluster):
     assert [cluster.wait_for_guest(vm["name"]) for vm in VMS] == list(HOSTS)
     assert cluster.play("site").changed == dict.fromkeys(HOSTS, 0)
 
 
+@pytest.mark.debian12
 def test_programs_and_checks_are_there(cluster):
     assert cluster.shell("h1", "gpgv --version").startswith("gpgv")
     result = cluster.modules("h1", "kvm_vm", name="new", disks=[], nics=[{"bridge": "nothere"}])
     assert "The interface 'nothere' does not exist" in result["msg"]
 
 
+@pytest.mark.debian12
 def test_check_that_cannot_run_says_so(cluster):
     driver = f"{LIBRARIES}/connection-driver/libvirt_driver_interface.so"
     restart = "systemctl restart --job-mode=ignore-requirements libvirtd"
@@ -52,10 +59,11 @@ def test_check_that_cannot_run_says_so(cluster):
     assert "install the package libvirt-daemon-driver-interface" in str(assert_success(result)["warnings"])
 
 
-def test_missing_backends_are_named_and_installed(cluster):
+@pytest.mark.debian12
+def test_missing_backends_are_named_and_installed(cluster, is_split):
     pools = [{**pool, "state": "inactive"} for pool in INACTIVE_POOLS]
     for check in (True, False):
-        missing = pools if IS_SPLIT else pools[-1:]
+        missing = pools if is_split else pools[-1:]
         errors = cluster.modules("h1", "kvm_pool", check, pools=missing)["errors"]
         for pool in missing:
             assert f"install the package libvirt-daemon-driver-storage-{pool['type']} " in errors[pool["name"]]
@@ -67,7 +75,8 @@ def test_missing_backends_are_named_and_installed(cluster):
     assert cluster.processes() == before
 
 
-def test_spice(cluster):
+@pytest.mark.debian12
+def test_spice(cluster, is_split):
     options = {
         "name": "desktop",
         "disks": [],
@@ -75,15 +84,15 @@ def test_spice(cluster):
         "graphics": [{"type": "spice"}],
         "videos": [{"model": "qxl"}],
     }
-    if IS_SPLIT:
+    if is_split:
         assert "qemu-system-modules-spice" in cluster.modules("h1", "kvm_vm", **options)["msg"]
     cluster.play("onboard", {"kvm_host_profile": "standard", "kvm_exporters": False}, "--limit=h1")
     cluster.run("h1", "kvm_vm", **options, memory="64MiB", state="running")
     cluster.delete("desktop")
 
 
-def test_site_brings_back_a_libvirt_without_its_lock_plugin(cluster):
-    if IS_SPLIT:
+def test_site_brings_back_a_libvirt_without_its_lock_plugin(cluster, is_split):
+    if is_split:
         cluster.shell("h2", "dpkg --remove libvirt-daemon-plugin-lockd")
     cluster.shell("h2", "systemctl restart libvirtd; sleep 3; systemctl stop libvirtd libvirtd*.socket", check=False)
     before = cluster.processes()
@@ -92,6 +101,7 @@ def test_site_brings_back_a_libvirt_without_its_lock_plugin(cluster):
     assert cluster.processes() == before
 
 
+@pytest.mark.debian12
 def test_failover(cluster):
     cluster.wait_until_healthy()
     result = cluster.drill(failure="power", host="h3")
