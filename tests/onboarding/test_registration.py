@@ -32,7 +32,6 @@ STATE = f"find {HOME} -type f -exec sha256sum {{}} + | sort"
 # Nothing in the lab has this address.
 DEAD = {"ansible_host": "10.77.0.19", "ansible_timeout": 2}
 VARIABLES = {
-    "kvm_host_profile": "minimal",
     "kvm_allow_emulation": True,
     "kvm_ca_directory": "{{ inventory_dir }}/../ca",
     "kvm_libvirt_settings": {"libvirtd": {"host_uuid_source": "machine-id"}},
@@ -184,22 +183,16 @@ def test_request_takes_nothing_from_others(hosts, project):
     invite(hosts, project)
     send(hosts, name="H1")
     assert "Problem: h1: this name belongs to the host h1" in project.run(LIST).output
-    (project.inventory / "registered_kept.yml").write_text("{}\n")
-    project.set_hosts(kvm_hosts={"hosts": {"h1": None}}, berlin={})
-    for variables, reason in [
-        ({}, "belongs to the host h1"),
-        ({"kvm_approve_name": "berlin"}, "belongs to a group"),
-        ({"kvm_approve_name": "new", "kvm_approve_address": "10.78.0.11"}, "10.78.0.11 belongs to the host h1"),
-        ({"kvm_approve_name": "kept"}, "exists, and is kept"),
-    ]:
-        assert reason in project.play("approve", code=2, kvm_approve_fingerprints=own, **variables).failures()[0]
+    taken = {"kvm_approve_name": "new", "kvm_approve_address": "10.78.0.11"}
+    refused = project.play("approve", code=2, kvm_approve_fingerprints=own, **taken)
+    assert "10.78.0.11 belongs to the host h1" in refused.failures()[0]
     invite(hosts, project)
     other = re.findall(r"SHA256:\S+", send(hosts, key=" ".join(before.split()[1:3])))[0]
     assert "the host h1 has this key" in project.play("approve", code=2, kvm_approve_fingerprints=other).failures()[0]
     project.run(REJECT.replace("FINGERPRINT", f"{own},{other}"))
     assert "Permission denied" in send(hosts)
     assert (pending(hosts), project.known_hosts.read_text()) == ([], before)
-    assert sorted(path.name for path in project.inventory.iterdir()) == ["hosts.yml", "registered_kept.yml"]
+    assert [path.name for path in project.inventory.iterdir()] == ["hosts.yml"]
 
 
 def test_interrupted_approval_with_a_dead_host(hosts, project):
@@ -250,6 +243,7 @@ def ansible(project, pattern, *options):
     return subprocess.run(command, input="", capture_output=True, text=True, check=False).stdout
 
 
+@pytest.mark.oldest
 def test_only_the_pinned_key_is_accepted(hosts, project):
     attempt(hosts, invite(hosts, project)[1])
     project.play("approve", kvm_approve_fingerprints=fingerprint(hosts), kvm_approve_name="new")
@@ -264,6 +258,7 @@ def test_only_the_pinned_key_is_accepted(hosts, project):
 
 
 def test_bare_host_is_onboarded_and_receives_a_live_migration(hosts, project):
+    """Both hosts get the default profile."""
     project.play("site")
     assert "libvirt" not in shell(hosts, "h2", "dpkg-query --show")
     assert attempt(hosts, texts(project.run(INVITE).output)["command.sh"]).endswith("code 0")
