@@ -22,8 +22,7 @@ from tests.integration.playbooks.running import INVENTORY, run_playbook
 from tests.integration.playbooks.test_deprecated import PLAYBOOK, VARIABLES
 from tests.integration.support import modules
 from tests.integration.support.fixtures import TINY
-from tests.integration.support.lab import run_lab
-from tests.integration.support.saved_modules import save_bytecode
+from tests.onboarding.support import new_lab
 from tools.releases import export, releases
 
 LAB = yaml.safe_load((INVENTORY.parent / "group_vars/kvm_hosts.yml").read_text())
@@ -51,12 +50,14 @@ class Release:
     @contextmanager
     def code(self) -> Iterator[Cluster]:
         """Run the modules and playbooks of the release in the block."""
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setenv("ANSIBLE_COLLECTIONS_PATH", str(self.root.parents[2]))
-            patch.setattr(modules, "ROOT", self.root)
+        try:
+            with pytest.MonkeyPatch.context() as patch:
+                patch.setenv("ANSIBLE_COLLECTIONS_PATH", str(self.root.parents[2]))
+                patch.setattr(modules, "ROOT", self.root)
+                self._reload()
+                yield self.cluster
+        finally:
             self._reload()
-            yield self.cluster
-        self._reload()
 
     def _reload(self) -> None:
         modules.module_archive.cache_clear()
@@ -64,15 +65,13 @@ class Release:
             self.cluster.modules.disconnect(host)
 
 
-def new_lab() -> DirectLab:
+def debian_12_lab(count: int) -> DirectLab:
     """Replace the lab with one that runs Debian 12, which all releases support."""
-    run_lab("down")
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("KVMOPS_LAB_RELEASE", "12")
-        run_lab("up")
+        new_lab(count)
     lab = DirectLab()
-    for host in lab.hosts:
-        save_bytecode(lab, host)
+    lab.hosts = lab.hosts[:count]
     return lab
 
 
@@ -89,7 +88,7 @@ def set_up(commit: str, directory: Path) -> Release:
         "kvm_vm_defaults": {"template": "tiny", "pool": POOL, "nics": [{"network": "lan"}], "state": "running"},
         "kvm_vms": [{**GUEST, "disks": DISKS, **({"ha": {"enabled": True, "stop_timeout": 5}} if has_ha else {})}],
     }
-    created = Release(root, Cluster(new_lab(), directory, **variables))
+    created = Release(root, Cluster(debian_12_lab(3 if has_ha else 2), directory, **variables))
     with created.code() as cluster:
         cluster.play("site")
         cluster.in_guest(VM, "echo first > /root/data; sync")
@@ -177,7 +176,10 @@ def check_snapshot(cluster: Cluster) -> None:
     assert cluster.in_guest(VM, "cat /root/data").strip() == "first"
 
 
-@pytest.mark.parametrize("commit", releases())
+# Each release has its own lab, so different workers can test them.
+@pytest.mark.parametrize(
+    "commit", [pytest.param(commit, marks=pytest.mark.xdist_group(f"release-{commit}")) for commit in releases()]
+)
 def test_datacenter_of_a_release_opens(commit: str, tmp_path: Path) -> None:
     release = set_up(commit, tmp_path)
     cluster = release.cluster
@@ -198,7 +200,7 @@ def test_datacenter_of_a_release_opens(commit: str, tmp_path: Path) -> None:
 def first_release(tmp_path_factory: pytest.TempPathFactory) -> Release:
     """The result of the playbook with deprecated names, run by the code that it was written for."""
     directory = tmp_path_factory.mktemp("d43bea4")
-    release = Release(export("d43bea4", directory), Cluster(new_lab(), directory))
+    release = Release(export("d43bea4", directory), Cluster(debian_12_lab(3), directory))
     with release.code():
         run = run_playbook(PLAYBOOK, VARIABLES, inventory=release.cluster.inventory)
     assert run.code == 0, run.output
