@@ -38,10 +38,6 @@ cat root.pem >>ca-cert.pem
 """
 
 
-def requested_packages(lab: Lab, host: str) -> set[str]:
-    return set(lab.exec(host, "apt-mark", "showmanual").split())
-
-
 @pytest.fixture(scope="module")
 def lab() -> Lab:
     with pytest.MonkeyPatch.context() as environment:
@@ -51,7 +47,7 @@ def lab() -> Lab:
 
 @pytest.fixture(scope="module", autouse=True)
 def bare_packages(lab: Lab) -> dict[str, set[str]]:
-    return {host: requested_packages(lab, host) for host in HOSTS}
+    return {host: set(lab.exec(host, "dpkg-query", "--show", "--showformat=${Package} ").split()) for host in HOSTS}
 
 
 @pytest.fixture(scope="module")
@@ -145,7 +141,7 @@ def test_site_installs_the_documented_packages(
     row = rf"^(?:\| Debian {release}[^|]*)?\| `minimal` \|(.*?)\|"
     documented = " ".join(re.findall(row, (ROOT / "roles/host_onboarding/README.md").read_text(), re.M)).split()
     before = bare_packages[host]
-    assert requested_packages(installed.lab, host) - before == set(documented) - before
+    assert set(shell(installed.lab, host, "apt-mark showmanual").split()) - before == set(documented) - before
 
 
 @pytest.mark.quick
