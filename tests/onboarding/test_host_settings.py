@@ -24,8 +24,8 @@ CONFIGURATION = "cat /etc/libvirt/*.conf /etc/kvmops-firewall.nft; systemctl is-
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Cluster:
-    """Two onboarded hosts. The VM runs on h1, and has an empty disk."""
-    cluster = two_hosts(tmp_path_factory.mktemp("settings"))
+    """Two onboarded hosts with exporters. The VM runs on h1, and has an empty disk."""
+    cluster = two_hosts(tmp_path_factory.mktemp("settings"), kvm_exporters=True)
     cluster.play("onboard")
     cluster.run("h1", "kvm_pool", name="default", target="/var/lib/libvirt/images")
     disks = [{"name": "root", "size": "8MiB"}]
