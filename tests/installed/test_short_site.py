@@ -28,6 +28,7 @@ def cleanup(lab: Lab) -> Iterator[None]:
     clean(lab)
 
 
+@pytest.mark.oldest
 def test_site(lab: Lab, tmp_path: Path) -> None:
     """The hosts are checked, but not configured, which would affect other tests."""
     show = {"hosts": "h1", "gather_facts": False, "tasks": [{"shell": SHOW}]}

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Text stays text on its way through the files of adopt, with the oldest and the newest ansible-core.
+"""Text stays text on its way through the files of adopt.
 
 The host is the test driver of libvirt. tests/onboarding adopts real hosts.
 """
@@ -11,12 +11,9 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
-from pathlib import Path
 from xml.sax.saxutils import escape
 
 import pytest
-
-from tools.bootstrap import OLDEST_VENV
 
 NAMES = ["007", "no", "1.10", "null", "2027-01-31", "{{ 6 * 7 }}", "{% if", "a{#b", "it's: #ä", "[1]"]
 DOMAIN = """<domain type='test' xmlns:test='http://libvirt.org/schemas/domain/test/1.0'>
@@ -27,8 +24,8 @@ DOMAIN = """<domain type='test' xmlns:test='http://libvirt.org/schemas/domain/te
 <pool type='dir'><name>{0}</name><target><path>/pools/{0}</path></target></pool>"""
 
 
-@pytest.mark.parametrize("programs", [OLDEST_VENV / "bin", Path(sys.executable).parent], ids=["oldest", "newest"])
-def test_names_stay_text(programs, tmp_path):
+@pytest.mark.oldest
+def test_names_stay_text(tmp_path):
     objects = "".join(DOMAIN.format(escape(name, {"'": "&apos;"}), n) for n, name in enumerate(NAMES, 1))
     (tmp_path / "node.xml").write_text(f"<node>{objects}</node>")
     host = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
@@ -36,7 +33,7 @@ def test_names_stay_text(programs, tmp_path):
     (tmp_path / "hosts.json").write_text(json.dumps({"kvm_hosts": {"hosts": {"h1": host}}}))
 
     def run(*arguments):
-        command = [programs / "ansible-playbook", "-i", "hosts.json", *arguments]
+        command = ["ansible-playbook", "-i", "hosts.json", *arguments]
         done = subprocess.run(command, cwd=tmp_path, input="", capture_output=True, text=True, check=False)
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout

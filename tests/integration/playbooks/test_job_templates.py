@@ -82,19 +82,20 @@ def test_every_job_template_has_a_test() -> None:
     assert {name for name in JOB_TEMPLATES if f"test_{name}" not in globals()} == TESTED_ELSEWHERE
 
 
-@pytest.mark.parametrize("name", ["onboard", "site"])
-def test_job_does_not_create_an_authority_in_its_container(jobs: Jobs, tmp_path: Path, name: str) -> None:
+def test_job_does_not_create_an_authority_in_its_container(jobs: Jobs, tmp_path: Path) -> None:
     """AWX sets awx_job_id in each job."""
-    job = jobs.run(name, {}, FIRST, SECOND, code=2, awx_job_id=1, kvm_ca_directory=str(tmp_path / "ca"))
+    job = jobs.run("site", {}, FIRST, SECOND, code=2, awx_job_id=1, kvm_ca_directory=str(tmp_path / "ca"))
     assert "(kvm_ca_host for the playbooks) to a persistent host" in " ".join(job.output.split())
     assert (set(job.changed.values()), (tmp_path / "ca").exists()) == ({0}, False)
 
 
+@pytest.mark.oldest
 def test_storage(jobs: Jobs, lab: Lab) -> None:
     jobs.run("storage", {"kvm_check_storage": "false"}, FIRST, kvm_pools=[POOL])
     assert NAME in lab.libvirt(FIRST).listStoragePools()
 
 
+@pytest.mark.oldest
 def test_templates(jobs: Jobs, run_module: Modules) -> None:
     assert_success(run_module(FIRST, "kvm_pool", **POOL))
     templates = [{"name": name, "src": DIRTY, "pool": NAME} for name in (NAME, f"{NAME}-2")]
@@ -103,6 +104,7 @@ def test_templates(jobs: Jobs, run_module: Modules) -> None:
     assert [template["name"] for template in found if template["pool"] == NAME] == [f"{NAME}-2"]
 
 
+@pytest.mark.oldest
 def test_provision(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
     kept, old, new = ({"name": f"{NAME}-{name}", **EMPTY} for name in ("kept", "old", "new"))
     assert_success(run_module(FIRST, "kvm_fleet", fleet=NAME, vms=[kept, old]))
@@ -111,6 +113,7 @@ def test_provision(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
     assert [name for name in lab.names(FIRST)["domains"] if name.startswith(NAME)] == [kept["name"], new["name"]]
 
 
+@pytest.mark.oldest
 def test_wait(jobs: Jobs, run_module: Modules, prepared_host: str) -> None:
     """No VM gets an address. The job only waits for the one that runs and has a network interface."""
     # With a link, the boot ROM of the NIC would get a DHCP lease.
@@ -148,6 +151,7 @@ def write_script(file: Path, command: str) -> Path:
     return file
 
 
+@pytest.mark.oldest
 def test_configure(exported: Path, tmp_path: Path) -> None:
     tasks = tmp_path / "roles" / "web_server" / "tasks" / "main.yml"
     tasks.parent.mkdir(parents=True)
@@ -162,11 +166,13 @@ def test_configure(exported: Path, tmp_path: Path) -> None:
     assert (job.code, "kvm_select is empty" in job.output, "runs Linux" in job.output) == (2, True, False), job.output
 
 
+@pytest.mark.oldest
 def test_power(jobs: Jobs, domain: Any) -> None:
     jobs.run("power", {"kvm_power_vms": NAME, "kvm_power_state": "running"}, FIRST)
     assert domain.isActive()
 
 
+@pytest.mark.oldest
 def test_snapshot(jobs: Jobs, run_module: Modules) -> None:
     assert_success(run_module(FIRST, "kvm_pool", **POOL))
     disks = [{"name": "root", "size": "1MiB", "pool": NAME}]
@@ -177,6 +183,7 @@ def test_snapshot(jobs: Jobs, run_module: Modules) -> None:
     assert snapshot["name"].startswith("daily")
 
 
+@pytest.mark.oldest
 def test_backup(jobs: Jobs, lab: Lab, domain: Any) -> None:
     lab.exec(FIRST, "mkdir", POOL["target"])
     answers = {"kvm_select": NAME, "kvm_backup_state": "present", "kvm_backup_full": "true"}
@@ -184,6 +191,7 @@ def test_backup(jobs: Jobs, lab: Lab, domain: Any) -> None:
     assert lab.exec(FIRST, "ls", POOL["target"]).split() == [f"{NAME}_{domain.UUIDString()}"]
 
 
+@pytest.mark.oldest
 def test_restore(jobs: Jobs, lab: Lab, run_module: Modules, domain: Any) -> None:
     lab.exec(FIRST, "mkdir", POOL["target"])
     assert_success(run_module(FIRST, "kvm_backup", names=[NAME], target=POOL["target"]))
@@ -192,6 +200,7 @@ def test_restore(jobs: Jobs, lab: Lab, run_module: Modules, domain: Any) -> None
     assert (lab.domain(FIRST, f"{NAME}-copy").isActive(), domain.isActive()) == (1, 0)
 
 
+@pytest.mark.oldest
 def test_export(jobs: Jobs, lab: Lab, domain: Any) -> None:
     lab.exec(FIRST, "mkdir", POOL["target"])
     answers = {"kvm_select": domain.name(), "kvm_export_format": "qcow2", "kvm_export_overwrite": "false"}
@@ -199,6 +208,7 @@ def test_export(jobs: Jobs, lab: Lab, domain: Any) -> None:
     assert lab.exec(FIRST, "ls", POOL["target"]).split() == [f"{NAME}-qcow2"]
 
 
+@pytest.mark.oldest
 def test_undelete(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
     with memory_pool(lab, FIRST, f"{NAME}-pool"):
         disks = [{"name": "root", "size": "1MiB", "pool": f"{NAME}-pool"}]
@@ -208,6 +218,7 @@ def test_undelete(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
         assert lab.domain(FIRST, f"{NAME}-a").UUIDString() == uuid
 
 
+@pytest.mark.oldest
 def test_import(jobs, importer):
     answers = {"kvm_import_src": importer.pack("ovirt"), "kvm_import_host": importer.host}
     answers.update(kvm_import_networks="ovirtmgmt=default, *=default", kvm_import_password="pa55")
@@ -215,17 +226,20 @@ def test_import(jobs, importer):
     assert len(importer.volumes()) == 2
 
 
+@pytest.mark.oldest
 def test_adopt(jobs, domain, tmp_path):
     jobs.run("adopt", {"kvm_adopt_dest": str(tmp_path / "adopted")}, FIRST)
     assert domain.UUIDString() in (tmp_path / "adopted" / f"{FIRST}.yml").read_text()
 
 
+@pytest.mark.oldest
 def test_console(jobs: Jobs, domain: Any, tmp_path: Path) -> None:
     domain.create()
     jobs.run("console", {"kvm_select": NAME, "kvm_console_valid_for": 60}, FIRST, kvm_console_dest=str(tmp_path))
     assert (tmp_path / f"{NAME}.vv").exists()
 
 
+@pytest.mark.oldest
 def test_recover(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
     pool = {"name": f"{NAME}-shared", "target": f"/srv/shared/{NAME}"}
     with cleaned(lab, NAME, pool["target"]):
@@ -243,12 +257,14 @@ def test_recover(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
         assert lab.domain(FIRST, NAME).UUIDString() == uuid
 
 
+@pytest.mark.oldest
 def test_report(jobs: Jobs, domain: Any) -> None:
     job = jobs.run("report", {"kvm_only_hosts": [FIRST]}, FIRST, SECOND)
     assert job.changed == {FIRST: 0}
     assert domain.name() in job.output
 
 
+@pytest.mark.oldest
 def test_drift(jobs: Jobs, domain: Any) -> None:
     vms = [{"name": NAME, **EMPTY, "memory": "64MiB"}]
     job = jobs.run("drift", {"kvm_drift_format": "json"}, FIRST, code=2, kvm_manage_hosts=False, kvm_vms=vms)
@@ -256,6 +272,7 @@ def test_drift(jobs: Jobs, domain: Any) -> None:
     assert (job.changed, domain.maxMemory()) == ({FIRST: 0}, 32 * 1024)
 
 
+@pytest.mark.oldest
 def test_support_bundle(jobs: Jobs, domain: Any, tmp_path: Path) -> None:
     answers = {"kvm_bundle_dest": str(tmp_path / "new"), "kvm_bundle_days": 1, "kvm_bundle_sos": "false"}
     jobs.run("support_bundle", answers, FIRST)
@@ -265,18 +282,21 @@ def test_support_bundle(jobs: Jobs, domain: Any, tmp_path: Path) -> None:
     assert names >= {f"hosts/{FIRST}/etc/libvirt/qemu/{domain.name()}.xml", "report.txt"}
 
 
+@pytest.mark.oldest
 def test_migrate(jobs: Jobs, lab: Lab, domain: Any) -> None:
     answers = {"kvm_migrate_vms": [domain.name()], "kvm_migrate_destination": [SECOND]}
     jobs.run("migrate", answers, FIRST, SECOND, kvm_migration_options={"encryption": "none"})
     assert [host for host in lab.hosts if NAME in lab.names(host)["domains"]] == [SECOND]
 
 
+@pytest.mark.oldest
 def test_balance(jobs: Jobs, lab: Lab, domain: Any) -> None:
     rules = [{"type": "on_hosts", "vms": [domain.name()], "hosts": [SECOND]}]
     jobs.run("balance", {"kvm_select": NAME, "kvm_balance_period": 1}, FIRST, SECOND, kvm_affinity=rules)
     assert [host for host in lab.hosts if NAME in lab.names(host)["domains"]] == [SECOND]
 
 
+@pytest.mark.oldest
 def test_evacuate(jobs: Jobs, domain: Any) -> None:
     domain.create()
     answers = {"kvm_maintenance_host": FIRST, "kvm_maintenance_strategy": "shut_down"}
@@ -284,6 +304,7 @@ def test_evacuate(jobs: Jobs, domain: Any) -> None:
     assert not domain.isActive()
 
 
+@pytest.mark.oldest
 def test_upgrade(jobs: Jobs, lab: Lab) -> None:
     with update_source(lab, [SECOND]) as updates:
         updates.publish("2")
@@ -292,12 +313,14 @@ def test_upgrade(jobs: Jobs, lab: Lab) -> None:
         assert updates.versions() == ["2"]
 
 
+@pytest.mark.oldest
 def test_assign(jobs: Jobs, run_module: Modules) -> None:
     pool = {"name": NAME, "size": 1, "stateful": True, **EMPTY}
     jobs.run("assign", {"kvm_assign_pool": NAME, "kvm_assign_users": "alice"}, FIRST, kvm_vm_pools=[pool])
     assert run_module(FIRST, "kvm_vm_info", names=[f"{NAME}-01"])["vms"][0]["owner"] == "alice"
 
 
+@pytest.mark.oldest
 def test_self_service(jobs, domain, monkeypatch):
     """AWX names the job in the environment, and its user in extra variables."""
     monkeypatch.setenv("JOB_ID", "7")

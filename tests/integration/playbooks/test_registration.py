@@ -10,7 +10,7 @@ import yaml
 
 from tests.integration.support.registration import REMOVE_RECEIVER, Project, texts
 
-pytestmark = pytest.mark.quick
+pytestmark = [pytest.mark.quick, pytest.mark.oldest]
 
 
 def test_host_registers_and_is_approved(lab, tmp_path):

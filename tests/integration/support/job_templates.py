@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run job templates as AWX does: with ansible-runner, and with the answers to their surveys as extra variables."""
+"""Run job templates as AWX does: with ansible-runner, unpatched Ansible, and survey answers as extra variables."""
 
 from __future__ import annotations
 
@@ -54,12 +54,15 @@ def run_job_template(
     """Run the job template of a playbook in the directory `project`. Boolean answers are "true" and "false"."""
     variables = {**(extra_vars or {}), **survey_variables(name, answers)}
     options = [f"--project-dir={project}", f"--inventory={inventory.resolve()}", "--cmdline=--diff"]
+    environment = {**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_NOCOLOR": "1"}
+    # The callback kvm_preload patches Ansible. kvm_usage only records, and is active without this variable.
+    environment.pop("ANSIBLE_CALLBACKS_ENABLED", None)
     with tempfile.TemporaryDirectory() as directory:
         Path(directory, "env").mkdir()
         Path(directory, "env", "extravars").write_text(json.dumps(variables))
         process = subprocess.run(
             ["ansible-runner", "run", directory, f"--playbook=kvmops.datacenter.{name}", *options],
-            env={**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_NOCOLOR": "1"},
+            env=environment,
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
