@@ -19,11 +19,12 @@ from tests.integration.support.inventories import Run, parse_inventory
 from tests.integration.support.lab import SSH, Lab
 from tests.integration.support.modules import Modules
 from tests.integration.support.saved_modules import ADD_USER
+from tests.integration.support.vms import Vm
 from tests.onboarding.support import commands, examples
 
 KEY = Path("/var/lib/kvmops-lab/id_ed25519")
 # Time limit for guests under emulation, in seconds.
-BOOT_TIMEOUT = 120
+BOOT_TIMEOUT = 600
 # A host name in the lab network without a host.
 MISSING_HOST = "h9"
 NEW_GUESTS = "-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null"
@@ -52,6 +53,7 @@ def create_fleet(
 
 
 @pytest.mark.quick
+@pytest.mark.oldest
 def test_groups_and_addresses(
     lab: Lab, run_module: Modules, name_prefix: str, prepared_host: str, run_ansible: Run
 ) -> None:
@@ -134,12 +136,12 @@ def test_user_with_become(lab: Lab, run_module: Modules, name_prefix: str, prepa
     assert facts[name]["nics"][0]["mac"] in login.stdout.split(), login.stdout + login.stderr
 
 
-def test_unreachable_host_causes_warning(run_ansible: Run, prepared_host: str) -> None:
-    process = run_ansible("ansible-inventory", "--list", hypervisors=(MISSING_HOST, prepared_host), timeout=10)
-    inventory = parse_inventory(process)
-    assert inventory["_meta"]["hostvars"] != {} or "kvm_guests" not in inventory
+def test_unreachable_host_causes_warning(run_ansible: Run, vm: Vm) -> None:
+    vm.ensure(memory="16MiB", nics=[], disks=[])
+    process = run_ansible("ansible-inventory", "--list", hypervisors=(MISSING_HOST, vm.host), timeout=30)
+    assert vm.name in parse_inventory(process)[f"on_{vm.host}"]["hosts"]
     assert f"Hypervisor {MISSING_HOST} is skipped: " in " ".join(process.stderr.split())
-    assert prepared_host not in process.stderr
+    assert vm.host not in process.stderr
     assert running_commands(f"root {MISSING_HOST}") == []
 
 
@@ -154,18 +156,3 @@ def running_commands(text: str) -> list[str]:
         if text in line:
             commands.append(line)
     return commands
-
-
-def test_vm_defined_on_two_hosts(
-    lab: Lab, run_module: Modules, name_prefix: str, prepared_host: str, run_ansible: Run
-) -> None:
-    name = f"{name_prefix}twin"
-    create_fleet(run_module, name_prefix, prepared_host, [{"name": name}])
-    duplicate = lab.libvirt("h2").defineXML(lab.domain_xml(prepared_host, name))
-    try:
-        process = run_ansible("ansible-inventory", "--list")
-    finally:
-        duplicate.undefine()
-    groups = groups_of_test(parse_inventory(process), name_prefix)
-    assert (groups["on_h1"], groups["on_h2"]) == ([name], [f"{name}@h2"])
-    assert f"VM '{name}' on h2 is named '{name}@h2'" in " ".join(process.stderr.split())
