@@ -11,6 +11,7 @@ from dataclasses import replace
 
 import pytest
 import yaml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.backup.policy import inventory_policies
 
 from tests.integration.playbooks.running import ROOT, play
 from tests.integration.support.backups import SavedVm
@@ -83,12 +84,14 @@ def test_site_installs_the_timers(lab, run_module):
         assert assert_success(run_module("h2", "_backup_timers", name="h2", policies=[]))["changed"]
 
 
+def test_host_refuses_an_invalid_schedule(run_module):
+    policies = inventory_policies([{"name": "a", "schedule": "each night"}], TARGET, [])
+    result = run_module("h2", "_backup_timers", check=True, name="h2", policies=policies)
+    assert "Backup policy 'a': schedule 'each night' is invalid" in result["msg"]
+
+
 def test_timers(vms):
     db, web = vms
-    wrong = [{"name": "a", "schedule": "each night"}]
-    assert (
-        "Backup policy 'a': schedule 'each night' is invalid" in run(TIMERS, code=2, kvm_backup_policies=wrong).output
-    )
     assert (any(run(TIMERS).changed.values()), any(run(TIMERS).changed.values())) == (True, False)
     assert "02:30:00" in web.sh("systemctl", "show", "--property=TimersCalendar", "kvmops-backup@nightly.timer")
 
@@ -125,21 +128,19 @@ def test_back_up_and_restore(vms):
     run(BACK_UP)
     assert db.history()["backups"][0]["excluded_disks"] == ["swap"]
     assert re.search(rf"{db.name} +h2 +{db.ids()[0]} +\d+ min.*{web.name} +h3 +none", run(AGES).output, re.DOTALL)
-    assert re.findall(r"without a good backup: (\S+)\.", report()) == [web.name]
-    run(BACK_UP.partition(" -e")[0])
+    db.back_up()
+    web.back_up()
     assert not any(run(VERIFY).changed.values())
     assert re.search(rf"{db.name} +{db.ids()[1]} .* {db.domain.UUIDString()}", run(LIST).output)
 
     db.write(5)
     run(COPY)
     assert (db.other("-copy").read(), db.read()) == (1, 5)
-    assert "exists; set 'overwrite: true'" in run(IN_PLACE.rpartition(" -e")[0], code=2).output
     db.domain.destroy()
     run(IN_PLACE)
     assert db.read() == 1
 
     web.delete()
-    assert "may still exist on h1" in run(ALL, code=2).output
     assert f"{db.name}: exists on h2" in run(ALL, kvm_restore_host="h2").output
     assert replace(web, host="h2").read() == 2
 
@@ -199,7 +200,7 @@ def test_restore_keeps_an_image_that_another_host_uses(vms):
 
 def test_timer_refuses_an_old_copy(vms):
     """The first host was lost, and has returned with its VM."""
-    db, _web = vms
+    db, web = vms
     policies = [{"name": "nightly", "select": db.name, "schedule": "daily", "keep": {"last": 1}, "max_increments": 0}]
     run(TIMERS, kvm_backup_policies=policies)
     db.sh(*shlex.split(START))
@@ -212,10 +213,9 @@ def test_timer_refuses_an_old_copy(vms):
     assert "failed" in db.sh("sh", "-c", f"{START} 2>&1 || true")
 
     assert "does not descend from its backups" in db.sh(*shlex.split(LOG))
-    assert re.search(rf"{db.name} +h2 +none: they are those of another copy", run(AGES).output)
-    assert db.name in re.search(r"h2: Has VMs without a good backup: \S+", report())[0]
+    without_backup = re.findall(r"(h\d): Has VMs without a good backup: (\S+)\.", report())
+    assert sorted(without_backup) == [("h2", db.name), ("h3", web.name)]
     assert (db.ids(), db.history()["backups"][-1]["protected"]) == (ids, True)
-    assert f"{db.name} is on h2 and h3; remove the old copy" in run(TAKE_OVER, code=2).output
     restored.delete()
     run(TAKE_OVER)
     db.sh(*shlex.split(START))

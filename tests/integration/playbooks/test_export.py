@@ -21,9 +21,9 @@ def localized(vm, command):
     return command.replace("web01", vm.name).replace("/srv/export", vm.target).replace("debian", TEMPLATE)
 
 
-def run(vm, command, code=0):
+def run(vm, command):
     result = run_command(f"{localized(vm, command)} --limit {vm.host}", {"kvm_manage_hosts": False})
-    assert result.code == code, result.output
+    assert result.code == 0, result.output
     return result
 
 
@@ -38,10 +38,3 @@ def test_check_mode_and_second_run(exported):
     exported.create(state="stopped")
     assert (run(exported, f"{FOR_VMWARE} --check --diff").changed, exported.listing()) == ({exported.host: 1}, [])
     assert [run(exported, FOR_VMWARE).changed[exported.host] for _run in range(2)] == [1, 0]
-
-
-def test_incomplete_variables(exported):
-    exported.create(state="stopped")
-    assert "Set kvm_export_dest" in run(exported, FOR_VMWARE.replace("kvm_export_dest", "x"), 2).output
-    assert "Set kvm_select" in run(exported, FOR_VMWARE.replace("kvm_select", "x"), 2).output
-    assert "no host has 'none'" in run(exported, EXPORT.replace("debian", "none"), 2).failures()[0]

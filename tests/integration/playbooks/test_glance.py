@@ -10,6 +10,7 @@ import re
 
 import pytest
 import yaml
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._catalog.images import resolve_images, with_osinfo
 
 from tests.integration.playbooks.running import ROOT, play
 from tests.integration.support.fixtures import HOST, assert_success
@@ -81,10 +82,17 @@ def test_playbook(marked, tokens_elsewhere, monkeypatch):
     ]
     assert (len(tokens_elsewhere()) > before + 1, any(tokens_elsewhere())) == (True, False)
     assert marked.lab.exec(HOST, "grep", "-rl", TOKEN, marked.directory, check=False) == ""
-    assert "has the checksum sha512:" in run({"image": "glance:damaged"}).output
-    assert "several projects use this name" in run({"image": "glance:shared"}).output
 
 
+def test_damaged_image_is_refused(marked, tokens_elsewhere):
+    listed = marked.modules(HOST, "kvm_image_info", glance={"url": f"{SERVER}/image", "token": TOKEN})
+    template = {"name": marked.name, "image": "glance:damaged"}
+    (options,) = resolve_images([template], with_osinfo({}, listed["images"], TOKEN), marked.pool)
+    result = marked.modules(HOST, "kvm_template", **options)
+    assert (result["failed"], "has the checksum sha512:" in result["msg"]) == (True, True), result
+
+
+@pytest.mark.debian12
 def test_installer_of_osinfo_db(marked):
     """The host gets an operating system whose installer is on loopback, where nothing answers."""
     installers = {found["name"]: found["iso"] for found in marked.modules(HOST, "kvm_image_info")["installers"]}

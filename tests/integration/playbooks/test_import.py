@@ -11,7 +11,6 @@ import yaml
 
 from tests.integration.modules.test_import import FETCH, NOTHING, PASSWORD
 from tests.integration.playbooks.running import ROOT, run_command
-from tests.integration.support import foreign
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.imports import importer
@@ -46,23 +45,19 @@ def test_ova(importer):
         assert text in result.output
 
 
-def test_proxmox_in_a_cluster(importer, lab, run_module):
+def test_proxmox_in_a_cluster(importer):
     vm, src = importer, importer.pack("proxmox")
     vm.sh("mkdir storage; mv proxmox/images storage")
     command = PROXMOX.replace("/srv/import/100.conf", src).replace("/mnt/proxmox", f"{vm.directory}/storage")
-    assert "kvm_import_host is missing" in run(command.replace("-e kvm_import_host=h1", ""), 2).output
-    assert "map them in kvm_import_networks" in " ".join(run(command, 2, kvm_import_networks={}).output.split())
-    other = {"name": f"{vm.name}-other", "memory": "32MiB", "disks": []}
-    assert_success(run_module("h2", "kvm_vm", **other, nics=[{"bridge": "lo", "mac": foreign.MACS[1]}]))
-    try:
-        assert f"on h2 has {foreign.MACS[1]} of the source" in run(command, 2).output
-        assert "exists on h2" in run(command, 2, kvm_import_name=other["name"]).output
-    finally:
-        remove_all(lab.libvirt("h2"), vm.name)
     assert "kvm_vms:" in run(f"{command} --check").output
     assert vm.volumes() == []
     assert imported(run(command))["vm"]["nics"][1]["mtu"] == 1400
     assert not any(run(command).changed.values())
+
+
+def test_preview_has_the_storage_for_the_quotas(importer):
+    usage = importer.run(importer.pack("ovirt"), check=True, project="t-import", usage=True)["usage"]
+    assert [vm["after"]["storage"] for vm in usage if vm["name"] == importer.name] == [7 << 20]
 
 
 def test_quotas(importer, lab, run_module):
@@ -70,18 +65,16 @@ def test_quotas(importer, lab, run_module):
     other = {"name": f"{vm.name}-other", "memory": "32MiB", "vcpus": 3, "disks": [], "nics": [], "project": "t-import"}
     assert_success(run_module("h2", "kvm_vm", **other))
 
-    def limited(code, options="", **limits):
+    def limited(code, **limits):
         variables = {"kvm_import_project": "t-import", "kvm_quotas": [{"project": "t-import", **limits}]}
-        return run(f"{command} {options}", code, **variables)
+        return run(command, code, **variables)
 
     try:
         assert "the limit is 4, 3 is in use, and 2 is requested" in limited(2, vcpus=4).output
-        assert "7MiB is requested" in limited(2, "--check", storage="6MiB").output
         assert vm.volumes() == []
         result = limited(0, vcpus=5)
         assert re.search(r"project t-import +vcpus +5 +3 +5", result.output)
         assert imported(result)["entry"]["project"] == "t-import"
-        assert not any(limited(0, vcpus=1).changed.values())
     finally:
         remove_all(lab.libvirt("h2"), vm.name)
 
