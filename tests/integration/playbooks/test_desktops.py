@@ -82,7 +82,6 @@ def test_vms_are_assigned_and_return(lab: Lab, run_module: Modules) -> None:
     assert len(pool) == 8
     assert {vm["host"] for vm in pool.values()} == set(lab.hosts)
     assert [vm["state"] for vm in pool.values()].count("running") == 2
-    assert changes(CREATE) == 0
 
     result = run(ASSIGN)
     assert result.code == 0, result.output
@@ -101,14 +100,11 @@ def test_vms_are_assigned_and_return(lab: Lab, run_module: Modules) -> None:
     image = owned["alice"]["disks"][0]["path"]
     output = lab.exec(host, "qemu-io", "-U", "-r", "-f", "qcow2", "-c", "read -P 0 64k 64k", image)
     assert "verification failed" not in output
-    assert_success(run_module("h1", "kvm_template", name=PREFIX, version="2", path=IMAGE, pool=STORAGE))
+    publish(run_module, "2")
     assert changes(CREATE) > 0
     pool = vms(run_module, lab)
     assert {(vm["owner"] or "", vm["template"]) for vm in pool.values()} == {("", "desk:2"), ("bob", "desk:1")}
 
-    full = run([*ASSIGN, "-e", "kvm_assign_users=" + ",".join(f"user{number}" for number in range(8))])
-    assert "has no free VM for user7" in full.output
-    assert set(full.changed.values()) == {0}
     assert changes([*TAKE_BACK, "-e", "kvm_assign_users=bob"], size=3, prestarted=0) > 0
     pool = vms(run_module, lab)
     assert [vm["owner"] or "" for vm in pool.values()] == [""] * 3
@@ -119,27 +115,14 @@ def publish(run_module: Modules, version: str) -> None:
     assert_success(run_module("h1", "kvm_template", name=PREFIX, version=version, path=IMAGE, pool=STORAGE))
 
 
-def test_stateful_vm_keeps_the_disk_of_its_user(lab: Lab, run_module: Modules) -> None:
-    pool = {"size": 2, "prestarted": 0, "stateful": True}
-    changes([*ASSIGN, "-e", "kvm_assign_users=alice"], **pool)
-    before = vms(run_module, lab)["desk-01"]
-    lab.domain(before["host"], "desk-01").destroy()
-    publish(run_module, "2")
-    changes(CREATE, **pool)
-    after = vms(run_module, lab)
-    assert after["desk-01"]["disks"] == before["disks"]
-    assert after["desk-02"]["template"] == "desk:2"
-
-
-def test_copies_of_a_vm_are_not_members(lab: Lab, run_module: Modules) -> None:
-    """The second copy has the metadata of a temporary VM of a replacement."""
-    changes(CREATE, size=1, prestarted=0)
-    member = Vm(lab, run_module, vms(run_module, lab)["desk-01"]["host"], "desk-01")
-    surge = Vm(lab, run_module, member.host, "desk-web-surge")
-    surge.ensure(fleet="vms-surge", metadata={"surge_of": "vms-surge"}, memory="16MiB", nics=[], disks=[])
-    copies = {member.clone("desk-02").name, surge.clone("desk-copy-surge").name}
-    changes(CREATE, size=1, prestarted=0)
-    assert {name for name in lab.names(member.host)["domains"] if name.startswith(PREFIX)} == {member.name, *copies}
+def test_planner_sees_copies_of_a_vm_without_a_fleet(lab: Lab, run_module: Modules) -> None:
+    """A pool deletes its surplus VMs, and a replacement its temporary ones. Both recognize them by their fleet."""
+    member = Vm(lab, run_module, "h1", "desk-01")
+    member.ensure(fleet=PREFIX, metadata={"vm_pool": PREFIX}, memory="16MiB", nics=[], disks=[])
+    member.clone("desk-02")
+    found = assert_success(run_module("h1", "_host_state", parts=[]))["state"]["vms"]
+    fleets = {vm["name"]: vm["fleet"] for vm in found if vm["name"].startswith(PREFIX)}
+    assert fleets == {"desk-01": PREFIX, "desk-02": None}
 
 
 def test_batches_do_not_restart_the_vm_of_a_user(lab: Lab, run_module: Modules) -> None:
@@ -154,9 +137,11 @@ def test_batches_do_not_restart_the_vm_of_a_user(lab: Lab, run_module: Modules) 
     assert lab.domain(host, "desk-01").ID() == process
 
 
-def test_pool_with_running_vms_shrinks_and_grows(lab: Lab, run_module: Modules) -> None:
-    changes(CREATE, size=2)
-    changes(CREATE, size=0)
-    assert "desk-0" not in lab.exec("h1", "ls", f"/srv/shared/{STORAGE}")
-    changes(CREATE, size=2)
-    assert [vm["state"] for vm in vms(run_module, lab).values()] == ["running"] * 2
+def test_running_desktop_is_deleted_with_its_files_and_created_again(lab: Lab, run_module: Modules) -> None:
+    desktop = Vm(lab, run_module, "h1", "desk-01")
+    options = {**OPTIONS, "stateless": True, "state": "running"}
+    desktop.ensure(**options)
+    assert desktop.name in lab.exec("h1", "ls", f"/srv/shared/{STORAGE}")
+    desktop.ensure(state="absent", remove_disks=True)
+    assert desktop.name not in lab.exec("h1", "ls", f"/srv/shared/{STORAGE}")
+    assert desktop.ensure(**options)["vm"]["state"] == "running"

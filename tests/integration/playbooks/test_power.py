@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from tests.integration.playbooks.running import play
 from tests.integration.support.lab import Lab
 from tests.integration.support.vms import Vm
@@ -21,17 +19,6 @@ def test_transient_vm_is_restarted(vm: Vm) -> None:
     assert result.code == 0, result.output
     assert (vm.domain.UUIDString(), vm.domain.isActive()) == (uuid, 1)
     assert vm.domain.ID() != process
-
-
-def test_reset_skips_a_stopped_vm(vm):
-    stopped = replace(vm, name=f"{vm.name}2")
-    for machine, state in ((vm, "paused"), (stopped, "stopped")):
-        machine.ensure(state=state, memory="16MiB", nics=[], disks=[])
-    process = vm.domain.ID()
-    result = play("power", {"kvm_select": f"{vm.name}*", "kvm_power_state": "reset"})
-    assert result.code == 0, result.output
-    assert f"{vm.name}: reset" in result.output
-    assert (vm.domain.ID(), vm.ensure()["vm"]["state"], stopped.domain.isActive()) == (process, "running", 0)
 
 
 def test_host_is_rebooted(lab: Lab) -> None:

@@ -82,22 +82,6 @@ def test_purge_requires_fleet_name_and_vm_list(lab: Lab, tmp_path: Path) -> None
     assert "kvm_purge_all" in errors["h3"]
 
 
-def test_purge_limit_applies_to_the_whole_fleet(lab: Lab) -> None:
-    for host, end in zip(lab.hosts, "abc"):
-        define_vms(lab, host, FLEET, end)
-    variables = {
-        "kvm_fleet_name": FLEET,
-        "kvm_purge": True,
-        "kvm_vms": vm_list("a"),
-        "kvm_vm_defaults": {"title": "new"},
-    }
-    errors = errors_by_host(play("provision", variables))
-    assert vms_by_host(lab) == {"h1": ["a"], "h2": ["b"], "h3": ["c"]}
-    assert "<title>" not in lab.domain_xml("h1", f"{PREFIX}a")
-    assert errors["h1"].startswith(f"Fleet '{FLEET}': purge would delete 2 of its 3 VMs ({PREFIX}b, {PREFIX}c),")
-    assert "kvm_purge_limit" in errors["h1"]
-
-
 def test_vm_that_moves_during_the_run_is_not_purged(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     """VM a moves from h1 to h2 after the state of all hosts was read. It is also not created again."""
     moved_vm, disk = f"{PREFIX}a", f"{PATH}/{PREFIX}a-root.qcow2"

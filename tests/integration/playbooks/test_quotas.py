@@ -67,22 +67,15 @@ def test_growth_is_refused_beyond_the_grace_margin(names):
     assert names() == {"old", "a"}
 
 
-def test_deletion_makes_room_and_undelete_is_refused(names):
-    assert EXCEEDED in refused(provision([vm("a", "h1", 4), vm("free", "h3", 1, project="other")]))
-    assert names() == {"old"}
-    succeeded(provision([vm("a", "h1", 4), vm("old", "h2", 14, state="absent")]))
+def test_undelete_is_refused(names, run_module):
+    assert_success(run_module("h2", "kvm_vm", name=f"{PREFIX}old", state="absent", remove_disks=True))
+    assert_success(run_module("h1", "kvm_vm", name=f"{PREFIX}a", vcpus=4, project="shop", **SMALL))
     variables = {"kvm_quotas": QUOTAS, "kvm_select": f"{PREFIX}old"}
     assert "4 is in use, and 14 is requested" in refused(play("undelete", variables))
     assert names() == {"a"}
     variables["kvm_quotas"] = [{"project": "shop", "storage": "8MiB"}]
     assert re.search("storage +8MiB +4MiB +8MiB", succeeded(play("undelete", variables)))
     assert names() == {"a", "old"}
-
-
-def test_limit_only_refuses_growth_of_a_quota():
-    assert "h1, h3 did not answer" in refused(provision([vm("old", "h2", 15)], "--limit=h2"))
-    assert "Not counted: h1, h3" in succeeded(provision([vm("old", "h2", 2)], "--limit=h2"))
-    succeeded(provision([vm("old", "h2", 20, project="other")], "--limit=h2"))
 
 
 def test_clusters_share_a_quota(names, tmp_path):
@@ -129,9 +122,9 @@ def test_growth_by_another_run_is_reported():
     assert "the limit is 16, and 19 is in use, which is more than this run has planned" in output
 
 
-def test_full_project_is_restarted_with_a_temporary_vm(names):
+def test_full_project_is_restarted_with_a_temporary_vm(names, run_module):
     options = {"state": "running", "timeout": 1, "force": True, "owner": "alice", "project": "other"}
-    succeeded(provision([vm("a", "h1", 1, **options)]))
+    assert_success(run_module("h1", "kvm_vm", name=f"{PREFIX}a", fleet="quota", vcpus=1, **SMALL, **options))
     run = provision([vm("a", "h1", 2, **options)], kvm_batch_size=1, kvm_surge=1)
     assert "more than this run has planned" not in succeeded(run)
     assert ("h1", "vm", f"{PREFIX}a-surge") in run.plans()

@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 import shlex
 from collections.abc import Iterator
+from itertools import cycle
 from typing import Any
 
 import pytest
@@ -105,8 +106,11 @@ def test_fleet_is_replaced_until_a_vm_fails_and_returns(lab: Lab, run_module: Mo
     assert set(run(REPLACE, 1, checked(seconds=600)).changed.values()) == {0}
 
 
+@pytest.mark.oldest
 def test_temporary_vms_keep_the_capacity(lab: Lab, run_module: Modules) -> None:
-    assert run(WITH_SURGE, 1, WITHOUT_GUEST).code == 0
+    options = {"fleet": PREFIX, "template": f"{PREFIX}:1", "memory": "128MiB", "nics": [], **WITHOUT_GUEST}
+    for name, host in zip(NAMES, cycle(lab.hosts)):
+        Vm(lab, run_module, host, name).ensure(**options)
     result = run(WITH_SURGE, 2, WITHOUT_GUEST)
     assert result.code == 0, result.output
     created = [

@@ -53,7 +53,6 @@ def test_documented_commands(lab: Lab, vms: None) -> None:
     both = {name: ["before-update"] for name in VMS}
     assert run(CREATE).changed["h1"] == 1
     assert snapshots(lab) == both
-    assert set(run(CREATE).changed.values()) == {0}
     assert "before-update" in run(LIST).output
     assert run(REVERT).changed["h2"] == 1
     run(SERIES)

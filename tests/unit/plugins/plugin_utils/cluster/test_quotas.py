@@ -134,3 +134,8 @@ def test_hosts_plan_once(quotas, step):
 )
 def test_invalid_quota(quota, problem):
     assert [problem in text for text in check(settings_of("vm_fleet", quotas=[quota]))] == [True]
+
+
+def test_hosts_outside_of_the_run_are_named_as_not_counted():
+    found = picture([entry("a", use(3), use(2))], hosts=("h1",), outside=("h2", "h3"))
+    assert check_plans(found).parts["h1"]["lines"][-1].startswith("Not counted: h2, h3.")
