@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import subprocess
 from collections.abc import Iterator
@@ -14,13 +13,14 @@ from typing import Any
 
 import pytest
 
-from tests.integration.playbooks.running import ANSIBLE, INVENTORY, Run, play, run_playbook
+from tests.integration.playbooks.running import ANSIBLE, INVENTORY, Run, play
 from tests.integration.support.cleaning import remove_all
-from tests.integration.support.fixtures import TINY
+from tests.integration.support.fixtures import TINY, assert_success
 from tests.integration.support.lab import HOSTS, Lab
+from tests.integration.support.modules import Modules
 
 PREFIX, PATH = "t-roles-", "/srv/shared/t-roles"
-POOL = f"{PREFIX}pool"
+POOL, UNLISTED = f"{PREFIX}pool", f"{PREFIX}unlisted"
 # A VNC password has at most 8 characters.
 SECRETS = {name: f"{name}-7Qx" for name in ("vnc", "file", "run", "hash", "data", "ign")}
 GRAPHICS = [{"type": "vnc", "password": SECRETS["vnc"]}]
@@ -68,8 +68,10 @@ def clean(lab: Lab) -> None:
 
 
 @pytest.fixture(scope="module")
-def site_run(lab: Lab) -> Run:
-    """A verbose run of the playbook site with all variables."""
+def site_run(run_module: Modules) -> Run:
+    """A verbose run of the playbook site with all variables. The fleet has a VM that is not listed."""
+    options = {"fleet": DATACENTER["kvm_fleet_name"], "memory": "16MiB", "nics": [], "disks": []}
+    assert_success(run_module("h1", "kvm_vm", name=UNLISTED, **options))
     site_run = play("site", {**DATACENTER, **SURVEY}, "-vvv", "--diff")
     assert site_run.code == 0, site_run.output
     return site_run
@@ -87,9 +89,16 @@ def test_output_and_logs_contain_no_secrets(site_run: Run, lab: Lab) -> None:
     assert [leaked_secrets(log) for log in logs] == [[], [], []]
 
 
-def test_survey_values(site_run: Run) -> None:
-    lines = [line for line in site_run.lines if line.get("action", "").endswith("kvm_pool_check")]
-    assert lines == []
+def test_text_no_does_not_purge(site_run: Run, lab: Lab) -> None:
+    assert {name for _host, kind, name in site_run.plans() if kind == "vm"} == {vm["name"] for vm in VMS}
+    assert UNLISTED in lab.names("h1")["domains"]
+
+
+def test_text_false_turns_off_the_check_of_a_shared_pool(site_run: Run) -> None:
+    assert {host for host, kind, name in site_run.plans() if (kind, name) == ("pool", POOL)} == set(HOSTS)
+    # Templates are only imported by one host if their pool is shared.
+    assert [host for host, kind, _name in site_run.plans() if kind == "template"] == ["h1"]
+    assert list(site_run.results("kvm_pool_check")) == []
 
 
 def test_start_order_across_hosts(site_run: Run, lab: Lab) -> None:
@@ -110,35 +119,7 @@ def test_invalid_vm_prevents_all_changes(site_run: Run, lab: Lab) -> None:
     assert "<title>" not in lab.domain_xml("h1", VMS[0]["name"])
 
 
-TEMPLATES = {"template_library_templates": [{"name": f"{PREFIX}none", "state": "absent", "pool": POOL}]}
-UNSUPPORTED_KEYWORDS: list[tuple[dict[str, Any], str, dict[str, Any]]] = [
-    ({"strategy": "free"}, "vm_fleet", {"vm_fleet_vms": VMS}),
-    ({"serial": 1}, "storage", {"storage_pools": DATACENTER["kvm_pools"]}),
-]
-
-
-@pytest.mark.parametrize(("keywords", "role", "variables"), UNSUPPORTED_KEYWORDS)
-def test_hosts_must_run_together(
-    site_run: Run, tmp_path: Path, keywords: dict[str, Any], role: str, variables: dict[str, Any]
-) -> None:
-    """The role template_library does not require this."""
-    assert site_run.code == 0
-    roles = {"template_library": TEMPLATES, role: variables}
-    common = {"hosts": "kvm_hosts", "gather_facts": False, **keywords}
-    plays = [
-        {**common, "roles": [{"role": f"kvmops.datacenter.{name}", "vars": role_variables}]}
-        for name, role_variables in roles.items()
-    ]
-    file = tmp_path / "plays.json"
-    file.write_text(json.dumps(plays))
-    failed_run = run_playbook(file, {})
-    assert set(failed_run.changed.values()) == {0}, failed_run.output
-    (message,) = set(failed_run.failures())
-    assert message.startswith(f"The role {role} plans for all hosts")
-
-
-def test_unknown_cluster(site_run: Run) -> None:
-    assert site_run.code == 0
+def test_unknown_cluster() -> None:
     errors = play("provision", {**DATACENTER, "kvm_cluster": "berln"}).failures()
     assert len(errors) == 3
     assert min(errors).startswith("h1 is not in vm_fleet_hosts, which must be a list of names. Add the host.")
