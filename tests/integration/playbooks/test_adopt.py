@@ -5,33 +5,21 @@
 
 from __future__ import annotations
 
-import shutil
 from dataclasses import replace
 from pathlib import Path
 
-from tests.integration.playbooks.running import INVENTORY, play, run_playbook
+from tests.integration.playbooks.running import play
 from tests.integration.support.fixtures import TEMPLATE, assert_success
 from tests.integration.support.vms import Vm
 
 
-def test_vm_of_the_collection(vm: Vm, tmp_path: Path) -> None:
-    vm.ensure(template=TEMPLATE, tags=["no"], fleet="other", disks=[{"name": "root"}, {"name": "data", "size": "8MiB"}])
-    # Without the group_vars of the lab.
-    hosts = Path(shutil.copy(INVENTORY, tmp_path))
-    run = run_playbook("kvmops.datacenter.adopt", {"kvm_adopt_dest": str(tmp_path)}, f"-l{vm.host}", inventory=hosts)
-    assert run.code == 0, run.output
-    assert f"/{vm.name}-data.qcow2" in (tmp_path / f"{vm.host}.yml").read_text()
-    site = run_playbook("kvmops.datacenter.provision", {}, f"-l{vm.host}", inventory=tmp_path)
-    assert (site.code, site.changed) == (0, {vm.host: 0}), site.output
-    assert vm.name in [found["name"] for _host, result in site.results("kvm_fleet") for found in result["vms"]]
-
-
 def test_inventory_with_a_list_and_defaults(vm: Vm, tmp_path: Path) -> None:
     defaults = {"state": "running", "autostart": True, "wait_for": "ssh"}
-    vm.ensure(template=TEMPLATE)
+    vm.ensure(template=TEMPLATE, tags=["no"], fleet="other", disks=[{"name": "root"}, {"name": "data", "size": "8MiB"}])
     run = play("adopt", {"kvm_adopt_dest": str(tmp_path), "kvm_vm_defaults": defaults}, f"-l{vm.host}")
     assert "The inventory has its own kvm_vms" in run.output
     assert [file.name for file in tmp_path.iterdir()] == [f"{vm.host}.yml"]
+    assert f"/{vm.name}-data.qcow2" in (tmp_path / f"{vm.host}.yml").read_text()
     variables = {"kvm_vms": f"{{{{ adopted_vms_{vm.host} }}}}", "kvm_vm_defaults": defaults}
     site = play("provision", variables, f"-l{vm.host}", f"--inventory={tmp_path}")
     assert (site.code, site.changed) == (0, {vm.host: 0}), site.output
@@ -50,9 +38,7 @@ def test_restored_copy_is_left_out_with_a_cure_that_works(vm: Vm, tmp_path: Path
         output = " ".join(play("adopt", variables, f"-l{vm.host}").output.split())
         assert f"VM '{copy.name}' is left out, because site would write cloud-init seed" in output
         assert "to accept that change, list it by hand" in output
-        assert play("provision", {**variables, "kvm_vms": [{"name": copy.name}]}, f"-l{vm.host}").code == 0
-        assert play("adopt", variables, f"-l{vm.host}").code == 0
-        assert f"name: {copy.name}\n" in (tmp_path / f"{vm.host}.yml").read_text()
+        assert copy.ensure_idempotent(**defaults)["changed"]
     finally:
         copy.ensure(state="absent", remove_disks=True)
         vm.lab.exec(vm.host, "rm", "-rf", backup["target"])

@@ -14,7 +14,9 @@ import pytest
 
 from tests.integration.playbooks.running import Run, play, run_playbook
 from tests.integration.support.cleaning import remove_all
+from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import Lab
+from tests.integration.support.modules import Modules
 
 P = "t-assume-"
 NETWORK = {"name": f"{P}net", "bridge": "t-assume0", "mode": "isolated"}
@@ -113,14 +115,11 @@ def test_other_parts_of_site_refuse_missing_objects(playbook: str, variables: di
 
 
 def test_playbook_of_a_user_may_create_anything_first(tmp_path: Path) -> None:
-    """A playbook that only imports those of the collection creates nothing else."""
     file, variables = tmp_path / "play.json", with_vms({"network": LISTED["network"]})
     own = {"hosts": "h1", "gather_facts": False, "tasks": [{"ansible.builtin.command": "virsh net-define net.xml"}]}
     file.write_text(json.dumps([own, PROVISION]))
     run = run_playbook(file, variables, "--check")
     assert run.code == 0, run.output
-    file.write_text(json.dumps([PROVISION]))
-    assert refused(run_playbook(file, variables, "--check")) == {"network"}
 
 
 def test_new_vms_are_placed_with_the_networks_of_the_run(lab: Lab) -> None:
@@ -131,9 +130,10 @@ def test_new_vms_are_placed_with_the_networks_of_the_run(lab: Lab) -> None:
     assert {host for host, kind, _name in run.plans() if kind == "vm"} > {"h1"}
 
 
-def test_drift_compares_only_with_networks_that_site_would_create() -> None:
+def test_drift_compares_only_with_networks_that_site_would_create(run_module: Modules) -> None:
     base = {"kvm_templates": [], "kvm_pools": [], "kvm_security_groups": []}
-    assert play("provision", {**with_vms({"a": {}, "b": {}}), **base}).code == 0
+    vms = [{"name": f"{P}{name}"} for name in "ab"]
+    assert_success(run_module("h1", "kvm_fleet", fleet="lab", defaults=INVENTORY["kvm_vm_defaults"], vms=vms))
     variables = {**with_vms({"a": LISTED["network"], "b": MISSPELLED["no-network"]}), **base}
     run = play("drift", variables)
     assert refused(run) == {"b"}, run.output

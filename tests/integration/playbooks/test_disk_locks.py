@@ -10,6 +10,7 @@ devices, because each host has its own device node.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Any
 
 import pytest
 
@@ -17,6 +18,7 @@ from tests.integration.playbooks.running import ROOT, Run, play
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import Lab
+from tests.integration.support.modules import Modules
 from tools.pages import commands
 
 HOSTS = ("h1", "h2")
@@ -24,6 +26,7 @@ PREFIX = "t-locks-"
 SHARED, LUN, IMAGE = "/srv/shared/t-locks", "/dev/t-locks-lun", "/var/lib/t-locks-lun"
 POOL = {"name": f"{PREFIX}pool", "target": SHARED, "shared": True}
 SETTINGS = ("/etc/libvirt/qemu.conf", "/etc/libvirt/qemu-lockd.conf")
+LOCKS = f"{SHARED}/disk-locks"
 BACKUP = "/root/t-locks"
 IMAGE_LOCKS = ROOT / "plugins" / "module_utils" / "_storage" / "usage" / "image_locks.py"
 
@@ -32,6 +35,11 @@ def run_storage(*options: str) -> Run:
     run = play("storage", {"kvm_pools": [POOL], "kvm_lock_pool": POOL["name"]}, f"--limit={','.join(HOSTS)}", *options)
     assert run.code == 0, run.output
     return run
+
+
+def set_locks(run_module: Modules, host: str) -> dict[str, Any]:
+    """Run the module as the role storage does."""
+    return run_module(host, "kvm_host", lock_directory=LOCKS, enable_units=False)
 
 
 def disk_xml(path: str, target: str) -> str:
@@ -101,6 +109,21 @@ def hosts(lab: Lab) -> Iterator[None]:
 
 
 @pytest.fixture
+def lock_pool(lab: Lab, run_module: Modules) -> None:
+    """The shared pool with its directory for locks."""
+    for host in HOSTS:
+        assert_success(run_module(host, "kvm_pool", name=POOL["name"], target=SHARED))
+    lab.exec("h1", "mkdir", "-m", "0700", LOCKS)
+
+
+@pytest.fixture
+def locks(lock_pool: None, run_module: Modules) -> None:
+    """Turn on the locks."""
+    for host in HOSTS:
+        assert_success(set_locks(run_module, host))
+
+
+@pytest.fixture
 def lun(lab: Lab) -> Iterator[str]:
     """Path of a block device that two hosts share."""
     device = lab.exec("h1", "sh", "-ec", f"truncate -s 1M {IMAGE}; losetup -f --show {IMAGE}").strip()
@@ -143,25 +166,25 @@ def test_device_is_locked_across_hosts(lab: Lab, lun: str) -> None:
     assert not is_open_elsewhere(lab, "h2", lun)
 
 
-def test_libvirt_keeps_running_if_the_locks_cannot_work(lab):
+@pytest.mark.usefixtures("lock_pool")
+def test_libvirt_keeps_running_if_the_locks_cannot_work(lab, run_module):
     before, plugin = settings(lab, "h1"), "/usr/lib/x86_64-linux-gnu/libvirt/lock-driver/lockd.so"
-    variables = {"kvm_pools": [POOL], "kvm_lock_pool": POOL["name"]}
     lab.exec("h1", "mv", plugin, BACKUP + ".so")
     try:
-        missing = play("storage", variables, "--limit=h1")
+        missing = set_locks(run_module, "h1")
         lab.exec("h1", "touch", plugin)
-        broken = play("storage", variables, "--limit=h1")
+        broken = set_locks(run_module, "h1")
     finally:
         lab.exec("h1", "mv", BACKUP + ".so", plugin)
-    assert "install the package libvirt-daemon-plugin-lockd" in missing.output
-    assert "the previous ones were restored" in broken.output
-    assert (missing.code, broken.code, settings(lab, "h1")) == (2, 2, before)
+    assert "install the package libvirt-daemon-plugin-lockd" in missing["msg"]
+    assert "the previous ones were restored" in broken["msg"]
+    assert (missing["failed"], broken["failed"], settings(lab, "h1")) == (True, True, before)
     assert POOL["name"] in lab.exec("h1", "virsh", "pool-list")
 
 
+@pytest.mark.usefixtures("locks")
 def test_local_disk_is_copied_and_deleted_despite_the_lock_of_its_copy(lab, run_module):
     """The lock is named after the path, which is the same on both hosts."""
-    run_storage()
     vm, pool, path = f"{PREFIX}local", f"{PREFIX}local", f"/var/lib/libvirt/{PREFIX}local"
     for host in HOSTS:
         assert_success(run_module(host, "kvm_pool", name=pool, target=path))
@@ -171,11 +194,11 @@ def test_local_disk_is_copied_and_deleted_despite_the_lock_of_its_copy(lab, run_
     assert [f"{path}/{vm}-root.qcow2" in lab.files(host, path) for host in HOSTS] == [False, True]
 
 
-def test_lock_moves_with_the_vm(lab: Lab, lun: str) -> None:
-    run_storage()
+@pytest.mark.usefixtures("locks")
+def test_lock_moves_with_the_vm(lab: Lab, run_module: Modules, lun: str) -> None:
     # The run was interrupted on h2 before libvirt was restarted.
     lab.exec("h2", "touch", SETTINGS[0])
-    assert run_storage().changed == {"h1": 0, "h2": 1}
+    assert [assert_success(set_locks(run_module, host))["changed"] for host in HOSTS] == [False, True]
 
     vm, other, image = f"{PREFIX}moved", f"{PREFIX}other", f"{SHARED}/image"
     lab.exec("h1", "truncate", "-s", "1M", image)

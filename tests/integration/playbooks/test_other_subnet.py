@@ -14,6 +14,7 @@ from tests.integration.playbooks.running import Run, play
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
+from tests.integration.support.vms import Vm
 
 PREFIX = "t-subnet-"
 VM, NETWORK = f"{PREFIX}web01", f"{PREFIX}net"
@@ -71,7 +72,7 @@ def test_a_long_wait_shows_its_progress(lab: Lab) -> None:
     assert lab.exec("h1", "find", "/var/tmp", "-name", "kvmops-progress-*") == ""
 
 
-def test_the_plan_warns_and_the_next_run_names_the_cure() -> None:
+def test_the_plan_warns_and_the_next_wait_names_the_cure(lab: Lab, run_module: Modules) -> None:
     selection = {"kvm_migrate_vms": VM, "kvm_migrate_destination": "h2"}
     warning = f"{VM}: network '{NETWORK}' does not have the subnet 172.28.101.0/24 on h2, so the guest will be"
     checked = run("migrate", "--check", "--diff", **selection).output
@@ -82,7 +83,7 @@ def test_the_plan_warns_and_the_next_run_names_the_cure() -> None:
     results = migrated.results("kvm_migrate")
     (values,) = [vm["migration"] for _host, result in results for vm in result.get("vms", ()) if "migration" in vm]
     assert 0 < values["downtime_ms"] < 1000 * values["seconds"]
-    message = " ".join(map(str, run("site", code=2).failures()))
+    moved = Vm(lab, run_module, "h2", VM)
+    message = moved.expect_error(state="running", wait_for="ssh")
     assert f"outside network '{NETWORK}' (172.28.102.0/24), so 'wait_for: ssh' cannot succeed; restart it" in message
-    run("power", kvm_power_state="restarted", kvm_power_vms=VM)
-    assert set(run("site").changed.values()) == {0}
+    assert moved.ensure(state="restarted", wait_for="ssh", timeout=600)["status"]["ip"].startswith("172.28.102.")

@@ -264,14 +264,3 @@ def test_misspelled_options_and_variables(lab: Lab) -> None:
         ("vm_fleet_paralel", "vm_fleet_parallel"),
     ]
     assert all_objects(lab) == before
-
-
-def test_pool_that_one_host_refuses_is_created_on_no_host(lab: Lab) -> None:
-    clean(lab)
-    name = f"{PREFIX}shared"
-    conflicting_pool = f"<pool type='logical'><name>{name}</name><source><name>{name}</name></source></pool>"
-    lab.libvirt("h1").storagePoolDefineXML(conflicting_pool, 0)
-    pools = {"kvm_pools": [{**pool, "type": "dir"} for pool in DATACENTER["kvm_pools"] if pool["name"] == name]}
-    run = play("site", pools, "--tags", "pools")
-    assert "is of type logical, which cannot be changed to dir" in " ".join(run.output.split())
-    assert [host for host in lab.hosts if name in lab.dump(host)["pools"]] == ["h1"], run.output

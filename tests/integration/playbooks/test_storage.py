@@ -13,7 +13,9 @@ import pytest
 
 from tests.integration.playbooks.running import Run, play
 from tests.integration.support.cleaning import remove_all
+from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import RECORDS, Lab, volumes_of
+from tests.integration.support.modules import Modules
 from tests.integration.support.records import forget_store
 
 PREFIX = "t-storage-"
@@ -90,12 +92,15 @@ def test_separate_storage_is_reported(lab: Lab) -> None:
     assert [volume_names(lab, host) for host in lab.hosts] == [[]] * 3
 
 
-def test_pool_without_access_for_qemu_is_reported(lab: Lab) -> None:
+def test_pool_without_access_for_qemu_is_reported(lab: Lab, run_module: Modules) -> None:
     """Only root can access the directory."""
-    lab.exec("h2", "mkdir", "-p", LOCAL_PATH)
+    assert_success(run_module("h2", "kvm_pool", name=LOCAL["name"], target=LOCAL_PATH))
     lab.exec("h2", "chmod", "0700", LOCAL_PATH)
-    run = play("storage", {"kvm_pools": [LOCAL], "storage_check_timeout": 0}, "--limit=h2")
-    (message,) = errors_by_host(run).values()
+    probes = assert_success(run_module("h2", "kvm_pool_check", phase="write", pools=[{"name": LOCAL["name"]}]))[
+        "probes"
+    ]
+    message = run_module("h2", "kvm_pool_check", phase="compare", probes=probes, timeout=0)["msg"]
+    assert_success(run_module("h2", "kvm_pool_check", phase="remove", probes=probes))
     assert message.startswith(f"Pool '{LOCAL['name']}': QEMU (user ")
     assert message.endswith("; correct the permissions, or set read_only if hosts must not write to it.")
     assert files(lab, "h2", LOCAL_PATH) == []

@@ -11,8 +11,9 @@ import pytest
 
 from tests.integration.playbooks.running import play
 from tests.integration.support.cleaning import remove_all
-from tests.integration.support.fixtures import TINY
+from tests.integration.support.fixtures import TINY, assert_success
 from tests.integration.support.lab import Lab
+from tests.integration.support.modules import Modules
 
 PREFIX, PATH = "t-templates-", "/var/lib/t-templates"
 POOL, TEMPLATE = f"{PREFIX}own", f"{PREFIX}tiny"
@@ -36,8 +37,9 @@ def cleanup(lab: Lab) -> Iterator[None]:
     clean(lab)
 
 
-def test_image_is_downloaded_once_and_copied_to_local_pools(lab: Lab) -> None:
-    assert play("storage", LIBRARY).code == 0
+def test_image_is_downloaded_once_and_copied_to_local_pools(lab: Lab, run_module: Modules) -> None:
+    for host in lab.hosts:
+        assert_success(run_module(host, "kvm_pool", name=POOL, target=PATH))
     run = play("templates", LIBRARY)
     assert run.code == 0, run.output
     name = f"template {TEMPLATE}:1 into pool {POOL}"
