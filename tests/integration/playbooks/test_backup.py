@@ -128,6 +128,7 @@ def test_back_up_and_restore(vms):
     run(BACK_UP)
     assert db.history()["backups"][0]["excluded_disks"] == ["swap"]
     assert re.search(rf"{db.name} +h2 +{db.ids()[0]} +\d+ min.*{web.name} +h3 +none", run(AGES).output, re.DOTALL)
+    assert re.findall(r"without a good backup: (\S+)\.", report()) == [web.name]
     db.back_up()
     web.back_up()
     assert not any(run(VERIFY).changed.values())
@@ -200,7 +201,7 @@ def test_restore_keeps_an_image_that_another_host_uses(vms):
 
 def test_timer_refuses_an_old_copy(vms):
     """The first host was lost, and has returned with its VM."""
-    db, web = vms
+    db, _web = vms
     policies = [{"name": "nightly", "select": db.name, "schedule": "daily", "keep": {"last": 1}, "max_increments": 0}]
     run(TIMERS, kvm_backup_policies=policies)
     db.sh(*shlex.split(START))
@@ -213,8 +214,7 @@ def test_timer_refuses_an_old_copy(vms):
     assert "failed" in db.sh("sh", "-c", f"{START} 2>&1 || true")
 
     assert "does not descend from its backups" in db.sh(*shlex.split(LOG))
-    without_backup = re.findall(r"(h\d): Has VMs without a good backup: (\S+)\.", report())
-    assert sorted(without_backup) == [("h2", db.name), ("h3", web.name)]
+    assert db.name in re.search(r"h2: Has VMs without a good backup: \S+", report())[0]
     assert (db.ids(), db.history()["backups"][-1]["protected"]) == (ids, True)
     restored.delete()
     run(TAKE_OVER)
