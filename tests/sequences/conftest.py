@@ -10,6 +10,7 @@ import pytest
 
 from tests.harness.cases import marked
 from tests.integration.support.fixtures import lab
+from tests.integration.support.uncached import uncached_storage
 from tests.property.private_host import ROOT, PrivateHost
 from tests.sequences.sequence import Runner
 from tests.sequences.world import Host
@@ -52,7 +53,7 @@ def one_host(lab, pytestconfig):
 
 @pytest.fixture(scope="package")
 def two_hosts(lab, pytestconfig):
-    with _runner(lab, pytestconfig, ["h1", "h2"]) as runner:
+    with uncached_storage(lab, "h1", "h2"), _runner(lab, pytestconfig, ["h1", "h2"]) as runner:
         yield runner
 
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import time
 from dataclasses import replace
 
 import pytest
@@ -13,6 +12,7 @@ import pytest
 from tests.integration.support.backups import saved, shared
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.marks import disk, marked
+from tests.integration.support.uncached import uncached_storage
 
 __all__ = ["marked", "saved", "shared"]
 
@@ -20,12 +20,16 @@ OTHER_COPY = "does not descend from its backups"
 PRUNING = {"mode": "full", "keep": {"last": 1}}
 # As a timer does if nothing is due.
 RECENT = {"if_older_than": "1d"}
-# GlusterFS shows the changes of another host after a second.
-CACHE_SECONDS = 1.5
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _storage(lab):
+    """Each host sees the changes of the other one at once."""
+    with uncached_storage(lab, "h1", "h2"):
+        yield
 
 
 def other_host(vm):
-    time.sleep(CACHE_SECONDS)
     return replace(vm, host="h1" if vm.host == "h2" else "h2")
 
 
@@ -78,7 +82,6 @@ def test_backup_of_an_old_copy_is_not_restored_by_default(local):
     """The moved VM has taken its place, but has no backup yet."""
     moved = migrate_with_virsh(local)
     local.back_up()
-    time.sleep(CACHE_SECONDS)
     moved.sh("sh", "-c", "mkdir -p /run/t-full; mount -t tmpfs -o size=1M t /run/t-full")
     try:
         moved.sh("sh", "-c", "fallocate -l 1M /run/t-full/file")
@@ -232,12 +235,10 @@ def test_backup_that_a_stopped_vm_of_another_host_needs(shared):
     reader = reader_of(other_host(shared), image)
     # Its timer does this each hour.
     assert_success(reader.task(names=[]))
-    time.sleep(CACHE_SECONDS)
 
     assert "it is used on host h2" in shared.do(**PRUNING)["warnings"][0]
 
     reader.sh("rm", reader.path())
     reader.domain.undefine()
     assert_success(reader.task(names=[]))
-    time.sleep(CACHE_SECONDS)
     assert [shared.back_up(**PRUNING)["id"]] == shared.ids()

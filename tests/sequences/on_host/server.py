@@ -9,7 +9,6 @@ import os
 import shutil
 import subprocess
 import sys
-import time
 import traceback
 import uuid
 from pathlib import Path
@@ -93,7 +92,6 @@ class Host:
 
     def __init__(self, pools):
         self.pools = pools
-        self._seen = set()
         self._target = f"{POOLS['shared']}-backups" if "shared" in pools else "/srv/backups"
         os.makedirs(self._target, exist_ok=True)
         self.connection = libvirt.open("qemu:///system")
@@ -117,10 +115,6 @@ class Host:
         for folder in ("/srv/media", _RECORDS, self._target, *(POOLS[pool] for pool in self.pools)):
             for entry in os.scandir(folder):
                 (shutil.rmtree if entry.is_dir() else os.unlink)(entry.path)
-        # GlusterFS shows the files that the other host has deleted for another moment.
-        while self._seen:
-            self._seen = set(filter(os.path.lexists, self._seen))
-            time.sleep(0.1 * bool(self._seen))
         self.refresh()
 
     def refresh(self):
@@ -128,9 +122,7 @@ class Host:
             pool.refresh()
 
     def observe(self, detached):
-        seen = observe(self.connection, self.pools, detached)
-        self._seen.update(seen["files"])
-        return seen
+        return observe(self.connection, self.pools, detached)
 
     def module(self, name, options, killed_after=0):
         """Run a module. It is killed after a number of calls that change something."""

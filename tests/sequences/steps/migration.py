@@ -5,7 +5,7 @@
 
 from tests.sequences.on_host.observe import POOLS
 from tests.sequences.on_host.server import SOCKETS
-from tests.sequences.oracle import files_of, require
+from tests.sequences.oracle import files_of
 from tests.sequences.steps import step
 
 
@@ -31,14 +31,7 @@ def _migrate(world, source, vms, **selection):
         vm for vm in vms if vm.active and any(d["transient"] for d in world.view(vm)["live"]["disks"].values())
     ]
     refusable = [vm for vm in vms if _cannot_migrate(world, vm)]
-    # QEMU appends the bitmaps of backups to its images, and GlusterFS shows their former size for another second.
-    may_fail = any(vm.active and vm.uuid in world.histories for vm in vms)
-    result = world.task(source, "kvm_migrate", options, bool(refusable), may_fail)
-    # QEMU frees the former bitmaps after it has written the new ones, so an image can grow twice.
-    for _attempt in range(2 * len(vms)):
-        if not result and may_fail and "Could not reopen qcow2 layer: Bitmap" in world.log[-1]:
-            result = world.task(source, "kvm_migrate", options, may_fail=True)
-    require(result or refusable, "an ordinary task was refused")
+    result = world.task(source, "kvm_migrate", options, bool(refusable))
     if not result:
         return
     for vm in vms:
