@@ -76,10 +76,7 @@ def _create_template(rng: random.Random, images: list[Image], pools: dict[str, P
 
 
 def _succeed(module: str, **options: Any) -> None:
-    """Run a module, and retry once, because xorriso 1.5.4 crashes in about one of a thousand runs."""
     result = call(module, **options)
-    if result.get("failed"):
-        result = call(module, **options)
     if result.get("failed"):
         raise AssertionError(f"{module} {options}: {result['msg']}")
 
