@@ -107,6 +107,7 @@ def test_most_cases_are_supported(supported_xml: dict[str, str]) -> None:
 
 @pytest.mark.parametrize("domain", [case.name for case in CASES], indirect=True)
 def test_read_reuse_facts_and_update(connection: Any, domain: Any) -> None:
+    # test_most_cases_are_supported limits the number of these.
     if domain is None:
         return
     before = domain.XMLDesc(SECURE_INACTIVE)

@@ -427,7 +427,9 @@ def examples(module: str) -> list[dict[str, Any]]:
     """Return the module options of all tasks in the examples of a module."""
     tasks = yaml.safe_load(importlib.import_module(f"{MODULES}.{module}").EXAMPLES)
     name = f"kvmops.datacenter.{module}"
-    return [task[name] or {} for task in tasks if name in task]
+    found = [task[name] or {} for task in tasks if name in task]
+    assert found
+    return found
 
 
 @pytest.mark.parametrize("module", ["kvm_pool", "kvm_network", "kvm_pool_info", "kvm_network_info"])

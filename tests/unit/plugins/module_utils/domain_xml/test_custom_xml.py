@@ -336,7 +336,9 @@ def test_xml_transform_cannot_use_external_entities(tmp_path: Path) -> None:
     transform = stylesheet(template("vcpu", "<vcpu>&leak;</vcpu>")).replace(
         "<xsl:stylesheet", doctype + "<xsl:stylesheet", 1
     )
-    assert "hunter2" not in output_of(transform)
+    output = output_of(transform)
+    assert "xml_transform" in output
+    assert "hunter2" not in output
 
 
 def output_of(transform: str) -> str:

@@ -17,7 +17,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual
     network_facts,
     network_state,
 )
-from hypothesis import given
+from hypothesis import given, reject
 from hypothesis import strategies as st
 from lxml import etree
 
@@ -69,7 +69,7 @@ def test_entries_converge(before: Entries, after: Entries, width: dict[str, str]
                     {"name": "fuzz", "state": "present", "ip": ip, "dns": {"hosts": after[2]}}
                 )
             except ValidationError:
-                return
+                reject()
             plan = plan_network(spec, network_state(network))
             for change in plan.changes:
                 assert isinstance(change, UpdateEntry)

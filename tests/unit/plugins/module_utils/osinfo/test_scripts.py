@@ -88,7 +88,9 @@ def test_windows_scripts_on_a_cdrom(host: Host) -> None:
 
 def test_windows_script_without_a_user(host: Host) -> None:
     host.medium = Medium(Script("jeos", methods=1))
-    assert "user-login" not in parameters_of(script_for(IDS, GIB, None, CONFIG).files["answers"])
+    parameters = parameters_of(script_for(IDS, GIB, None, CONFIG).files["answers"])
+    assert "hostname" in parameters
+    assert "user-login" not in parameters
 
 
 @pytest.mark.parametrize(

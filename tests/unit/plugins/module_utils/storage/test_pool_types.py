@@ -23,7 +23,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.st
     usage_warnings,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
-from hypothesis import given
+from hypothesis import given, reject
 from hypothesis import strategies as st
 from lxml import etree
 
@@ -530,7 +530,7 @@ def test_any_source_is_valid_and_can_be_updated(schema: Any, name: str, data: st
         try:
             after = define(host, **second)
         except ValidationError:
-            return
+            reject()
         schema.assertValid(after.tree)
         assert lines(plan_of(host, **second)) == []
         assert lines(plan_of(host, **options_of(after))) == []

@@ -286,7 +286,9 @@ def test_seed_is_only_rewritten_if_addresses_change(
     ],
 )
 def test_secrets_are_redacted_in_options(option: str, value: Any) -> None:
-    assert "s3cret" not in str(redacted(vm_arguments(), {"cloud_init": {option: value}}))
+    shown = redacted(vm_arguments(), {"cloud_init": {option: value, "hostname": "web"}})
+    assert shown["cloud_init"]["hostname"] == "web"
+    assert "s3cret" not in str(shown)
 
 
 def test_seed_outside_of_active_pools() -> None:

@@ -278,6 +278,7 @@ def test_platform(platform: Platform, domain_type: str, machine: str | None, cpu
 
 def test_plan_omits_secrets_of_the_seed() -> None:
     plan = make_plan(None, template="tiny", cloud_init={"user_data": {"password": "s3cret"}})
+    assert any("s3cret" in repr(vars(change)) for change in plan.changes)
     assert "s3cret" not in str([plan, plan.lines(), plan.diff()])
 
 

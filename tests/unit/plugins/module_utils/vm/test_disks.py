@@ -174,6 +174,7 @@ def test_secret_of_an_encrypted_volume(secret: str, attribute: str) -> None:
     host = Hypervisor(pool, "fake:///")
     CreateVolume("p", "v", GIB, secret=secret).apply(host)
     CloneVolume("p", "v", "p", "s", GIB, secret=secret).apply(host)
+    assert len(pool.calls) == 2
     for tree, _flags in pool.calls:
         encryption = f"<encryption format='luks'><secret type='passphrase' {attribute}/></encryption>"
         assert is_same_xml(tree.find("target/encryption"), encryption)

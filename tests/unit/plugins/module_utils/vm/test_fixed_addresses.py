@@ -81,6 +81,7 @@ def test_address_is_already_used(current: Any, context: FakePlanContext, params:
 @pytest.mark.parametrize(("context", "params"), ALLOWED)
 def test_address_is_stored_with_a_new_vm(context: FakePlanContext, params: dict[str, Any]) -> None:
     definitions = [change for change in make_plan(None, context, nics=[params]).changes if isinstance(change, DefineVm)]
+    assert definitions
     for definition in definitions:
         assert [entry["ip"] for entry in read_metadata(parse_xml(definition.xml))["fixed_addresses"]] == [
             address.partition("/")[0] for address in params["ip"]
