@@ -224,10 +224,14 @@ POST_COPY_CASES = [(fault, folder) for folder in (LOCAL, SHARED) for fault in PO
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """Test one fault during post-copy per seed. `make soak` uses the other seeds."""
+    """Test one fault during post-copy per seed, and the one after which libvirt 9.0 keeps its job.
+
+    `make soak` uses the other seeds.
+    """
     if "post_copy_fault" in metafunc.fixturenames:
         case = POST_COPY_CASES[metafunc.config.getoption("fault_seed", 0) % len(POST_COPY_CASES)]
-        metafunc.parametrize(("post_copy_fault", "folder"), [case], indirect=["folder"])
+        cases = dict.fromkeys([case, ("QEMU is killed on the source", LOCAL)])
+        metafunc.parametrize(("post_copy_fault", "folder"), list(cases), indirect=["folder"])
 
 
 @pytest.fixture
@@ -298,6 +302,7 @@ def reconnect(lab: Lab, error: str) -> None:
 
 
 @pytest.mark.usefixtures("post_copy_allowed", "slow_network", "certificates")
+@pytest.mark.debian12
 def test_fault_during_post_copy(lab: Lab, run_module: Modules, folder: str, post_copy_fault: str) -> None:
     """The VM continues with its memory if both processes exist. Otherwise, it is restarted from disk."""
     inject, index, encryption, message = POST_COPY_FAULTS[post_copy_fault]

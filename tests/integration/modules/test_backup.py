@@ -21,6 +21,7 @@ FIRST = "the target has no backup of it"
 
 
 @pytest.mark.quick
+@pytest.mark.debian12
 def test_life_cycle(saved):
     saved.create()
     saved.write(1)
@@ -68,6 +69,7 @@ def test_increments_have_all_kinds_of_writes(saved, state, cluster):
         assert saved.reasons() == [None]
 
 
+@pytest.mark.debian12
 def test_changes_are_recorded_across_starts_and_stops(saved):
     saved.create()
     saved.reasons()

@@ -43,6 +43,7 @@ def complete_vm(vm):
     return state_of(vm)
 
 
+@pytest.mark.debian12
 def test_deleted_vm(saved):
     state, before, files = complete_vm(saved), saved.ensure()["vm"], saved.files()
     saved.delete()
@@ -173,6 +174,7 @@ def test_renamed_and_recreated_vms(saved):
     assert renamed.read() == 1
 
 
+@pytest.mark.debian12
 def test_full_pool(saved):
     saved.create(state="running", disks=[{"size": "64MiB"}])
     saved.io("write -P 1 0 16M")

@@ -47,6 +47,7 @@ def round_trip(vm, export, **options):
     return before, options_of(vm)
 
 
+@pytest.mark.debian12
 def test_qcow2_keeps_all_options_and_the_firmware(exported):
     exported.create(firmware="efi", secure_boot=False, tpm={}, **OPTIONS)
     exported.write(1)

@@ -61,6 +61,7 @@ def test_command_and_facts(guest: Vm) -> None:
     assert status["statistics"]["memory"] == 128 * 1024**2
 
 
+@pytest.mark.debian12
 def test_results_of_commands(guest: Vm) -> None:
     failed = run(guest, command=["sh", "-c", r"wc -c; printf 'a\tä\033[2J\377\n' >&2; exit 3"], stdin=SECRET)
     assert (failed["failed"], failed["changed"], failed["rc"]) == (True, True, 3)

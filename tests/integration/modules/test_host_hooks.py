@@ -111,6 +111,7 @@ def test_other_scripts_do_not_harm_a_vm(guest: Vm) -> None:
     assert guest.domain.ID() == identity
 
 
+@pytest.mark.debian12
 def test_migration(guest: Vm) -> None:
     moved = replace(guest, host=DESTINATION)
     guest.domain.create()

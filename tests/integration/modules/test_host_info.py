@@ -32,6 +32,7 @@ def test_machine_facts(lab: Lab, run_module: Modules, host: str) -> None:
     assert "qemu" in facts["domain_types"][facts["arch"]]
 
 
+@pytest.mark.debian12
 def test_versions(lab: Lab, run_module: Modules) -> None:
     facts = host_facts(run_module, "h1")
     output = lab.exec("h1", "virsh", "version")

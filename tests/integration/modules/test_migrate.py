@@ -83,13 +83,13 @@ def read_records(vm: Vm) -> int:
     return len(lines)
 
 
-CASES: dict[str, tuple[str, dict[str, Any]]] = {
-    "shared storage": (SHARED, {}),
-    "copied storage": ("default", {"encryption": "none"}),
-}
+CASES = [
+    pytest.param(SHARED, {}, id="shared storage"),
+    pytest.param("default", {"encryption": "none"}, id="copied storage", marks=pytest.mark.debian12),
+]
 
 
-@pytest.mark.parametrize(("pool", "options"), CASES.values(), ids=CASES)
+@pytest.mark.parametrize(("pool", "options"), CASES)
 def test_running_vm(vm: Vm, pool: str, options: dict[str, Any]) -> None:
     vm.ensure(template="t-tiny", clone="full", pool=pool, state="running", wait_for="agent", autostart=True, nics=[])
     record = "while :; do n=$((n + 1)); echo $n; sync; done"
@@ -138,6 +138,7 @@ def test_running_vm_with_a_disk_on_nfs(nfs_export_path: str, vm: Vm) -> None:
     assert not assert_success(migrate(vm, encryption="none"))["changed"]
 
 
+@pytest.mark.debian12
 def test_stopped_vm_moves_with_its_firmware_variables_and_tpm(vm: Vm) -> None:
     vm.ensure(template="t-tiny", clone="full", pool="default", nics=[], firmware="efi", secure_boot=False, tpm={})
     vm.ensure(state="paused")
@@ -178,6 +179,7 @@ def test_reasons_are_reported_together_and_change_nothing(vm: Vm) -> None:
 
 
 @pytest.mark.parametrize("external", [False, True])
+@pytest.mark.debian12
 def test_snapshots_move_with_shared_storage(vm: Vm, external: bool) -> None:
     vm.ensure(disks=[{"name": "root", "size": "1MiB"}], pool=SHARED, nics=[], memory="32MiB", state="paused")
     options: dict[str, Any] = {"vm": vm.name, "external": external}
@@ -232,6 +234,7 @@ def test_guest_that_changes_its_memory_all_the_time(busy_vm: Vm, post_copy_allow
     assert copied["migration"]["seconds"] > 0
 
 
+@pytest.mark.debian12
 def test_stateless_vm_is_restarted(vm: Vm) -> None:
     """libvirt cannot migrate its disks."""
     disks = [{"name": "root", "size": "1MiB"}]

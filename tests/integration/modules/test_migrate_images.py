@@ -189,6 +189,7 @@ def test_qcow2_variables(vm, state, folder, form):
 
 
 @QCOW2_FORMS
+@pytest.mark.debian12
 def test_qcow2_variables_in_snapshots_and_trash(vm, form):
     path = define_with_qcow2_variables(vm, NVRAM, form)
     assert_success(vm.modules(vm.host, "kvm_snapshot", vm=vm.name, name="one"))

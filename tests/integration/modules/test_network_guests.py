@@ -101,6 +101,7 @@ def test_vlans_reach_running_guests(site: Site) -> None:
     site.assert_connected(OVS)
 
 
+@pytest.mark.debian12
 def test_nic_gets_the_vlan_of_another_port_group(site: Site) -> None:
     """Since libvirt 10.6, the NIC keeps its VLAN until the next boot, see test_vm_nics.py."""
     site.change(

@@ -115,6 +115,7 @@ def test_invalid_networks(lab: Lab, run_module: Modules) -> None:
     assert read_all(network_dump, lab.libvirt(HOST).listAllNetworks()) == before
 
 
+@pytest.mark.debian12
 def test_vlan_on_a_linux_bridge(lab: Lab, run_module: Modules) -> None:
     options = {"name": f"{PREFIX}vlan", "bridge": "t-nr0", "vlan": {"tags": [10]}}
     result = run_module(HOST, "kvm_network", **options)

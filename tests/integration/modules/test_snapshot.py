@@ -142,6 +142,7 @@ def small_vm(vm: Vm, **options: Any) -> Vm:
     return vm
 
 
+@pytest.mark.debian12
 def test_firmware_variables_and_tpm_state_are_restored(vm: Vm) -> None:
     small_vm(vm, firmware="efi", secure_boot=False, tpm={}, state="paused")
     volumes, before = vm.volumes(), state_digests(vm)

@@ -54,7 +54,9 @@ def test_failed_snapshot_keeps_the_disk_and_its_golden_image(marked, spelling):
 
 
 @RUNNING
-@pytest.mark.parametrize("spelling", [pytest.param("volume", marks=pytest.mark.quick), "slashes", "link"])
+@pytest.mark.parametrize(
+    "spelling", [pytest.param("volume", marks=[pytest.mark.quick, pytest.mark.debian12]), "slashes", "link"]
+)
 def test_any_spelling_is_reverted_merged_and_deleted(marked, spelling, running):
     marked.image("root")
     marked.define(disk(spelled(marked, "root", spelling)), start=running)
@@ -158,6 +160,7 @@ def test_excluded_disk_keeps_its_content_from_another_branch(marked):
     assert marked.read("vdb") == 1
 
 
+@pytest.mark.debian12
 def test_revert_to_another_branch_keeps_the_golden_image(marked):
     """The branches meet in an image that is no longer the content of a snapshot."""
     golden = marked.image("golden")
@@ -327,6 +330,7 @@ def test_internal_snapshot_of_another_medium_is_deleted_after_a_shutdown(marked)
     marked.snapshot("s1", "absent")
 
 
+@pytest.mark.debian12
 def test_internal_snapshot_with_a_space_in_its_name_is_deleted(marked):
     marked.define(disk(marked.image("root")))
     marked.domain.snapshotCreateXML("<domainsnapshot><name>before update</name></domainsnapshot>")

@@ -118,6 +118,7 @@ EQUAL_OPTIONS = [
 
 
 @pytest.mark.parametrize("options", EQUAL_OPTIONS)
+@pytest.mark.debian12
 def test_equal_options_cause_no_changes(vm: Vm, options: dict[str, Any]) -> None:
     before = vm.xml
     assert plan(vm.ensure(**options)) == []

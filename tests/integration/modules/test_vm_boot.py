@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import Path, to_xml
 
 from tests.integration.support.vms import Vm, plan
@@ -16,6 +17,7 @@ BARE: dict[str, Any] = {"memory": "64MiB", "vcpus": 1, "nics": [], "disks": []}
 NVRAM = "/var/lib/libvirt/qemu/nvram"
 
 
+@pytest.mark.debian12
 def test_uefi_and_secure_boot(vm: Vm) -> None:
     result = vm.ensure_idempotent(**BARE, firmware="efi", secure_boot=True, state="paused")
     assert (result["vm"]["firmware"], result["vm"]["secure_boot"]) == ("efi", True)
@@ -40,6 +42,7 @@ def test_uefi_and_secure_boot(vm: Vm) -> None:
     assert f"{vm.name}_VARS.fd" not in vm.lab.exec(vm.host, "ls", NVRAM)
 
 
+@pytest.mark.debian12
 def test_secure_boot_keeps_the_variables(vm: Vm) -> None:
     path = f"{NVRAM}/{vm.name}.own"
     vm.ensure(**BARE, firmware="efi", secure_boot=False)

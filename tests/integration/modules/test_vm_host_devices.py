@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from tests.integration.support.facts import subset
 from tests.integration.support.vms import Vm, plan
 
@@ -21,6 +23,7 @@ def restart_reasons(result: dict[str, Any]) -> list[str]:
     return sorted(reason.partition(" is ")[0] for reason in result["restart_required"])
 
 
+@pytest.mark.debian12
 def test_file_systems_shared_memory_leases_and_memory_modules(vm: Vm) -> None:
     memory_options: dict[str, Any] = {
         "memory_hotplug_max": "1GiB",
@@ -97,6 +100,7 @@ def test_file_systems_shared_memory_leases_and_memory_modules(vm: Vm) -> None:
     assert vm.live.find("devices/lease") is None
 
 
+@pytest.mark.debian12
 def test_define_devices_missing_on_the_host(vm: Vm) -> None:
     devices: dict[str, Any] = {
         "vsock": {"enabled": True, "cid": "5", "model": "virtio"},

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from tests.integration.support.vms import Vm, plan
 
 # These VMs are created quickly, because no guest has to boot.
@@ -163,6 +165,7 @@ REMOVED: dict[str, Any] = {
 }
 
 
+@pytest.mark.debian12
 def test_set_and_remove_all_properties(vm: Vm) -> None:
     result = vm.ensure_idempotent(**BARE, **INITIAL, state="paused")
     assert subset(result["vm"], INITIAL) == {**INITIAL, "machine": result["vm"]["machine"]}

@@ -207,6 +207,7 @@ def change_port_group(vm: Vm, nic: dict[str, Any], deferred: list[str]) -> None:
     assert source == [nic["network"], nic.get("portgroup", "")]
 
 
+@pytest.mark.debian12
 def test_port_groups(vm: Vm, networks: list[str]) -> None:
     first, second = ({"name": "a", "network": network} for network in networks)
     vm.ensure(**BARE, nics=[first], state="paused")

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
@@ -41,6 +43,7 @@ def test_start_order_is_rejected_for_single_vm(run_module: Modules, name_prefix:
     assert "start_order" in result["msg"]
 
 
+@pytest.mark.debian12
 def test_defaults_for_operating_system(lab: Lab, run_module: Modules, name_prefix: str, prepared_host: str) -> None:
     vm = Vm(lab, run_module, prepared_host, f"{name_prefix}os")
     result = vm.ensure_idempotent(os="debian11", disks=[{"size": "1MiB"}], nics=[{"network": "default"}])

@@ -60,6 +60,7 @@ def test_host_that_cannot_limit_bandwidth(vm: Vm) -> None:
     assert (vm.xml, vm.domain.XMLDesc(0)) == before
 
 
+@pytest.mark.debian12
 def test_eject_medium_of_hotplugged_drive(vm: Vm) -> None:
     first, second = ({"bus": "scsi", "path": create_volume(vm, name)} for name in ("1.iso", "2.iso"))
     vm.ensure(**BARE, disks=[], state="paused")

@@ -77,6 +77,7 @@ CHARACTER_DEVICES: dict[str, Any] = {
 }
 
 
+@pytest.mark.debian12
 def test_character_devices(vm: Vm) -> None:
     result = vm.ensure_idempotent(**BARE, **CHARACTER_DEVICES, state="paused")
     assert {
@@ -207,6 +208,7 @@ def test_hotplug_watchdog(vm: Vm) -> None:
     assert [node.get("action") for node in live_devices(vm, "watchdog[@model='i6300esb']")] == ["dump"]
 
 
+@pytest.mark.debian12
 def test_watchdog_action_on_q35(vm: Vm) -> None:
     """Since libvirt 9.1, the machine has a built-in watchdog, whose action must be the same."""
     vm.ensure(**BARE, machine="q35", watchdog={})
