@@ -5,10 +5,11 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.access import driver
-from ansible_collections.kvmops.datacenter.plugins.module_utils._system import commands
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.files import DeleteFile, WriteFile
 
 DAEMONS = ("virtqemud", "virtproxyd", "virtnetworkd", "virtstoraged")
@@ -22,9 +23,7 @@ def systemctl(command):
 @pytest.fixture
 def host(tmp_path, monkeypatch):
     monkeypatch.setattr(driver, "DIRECTORY", str(tmp_path))
-    monkeypatch.setattr(driver, "ENFORCED", str(tmp_path / "enforced"))
     monkeypatch.setattr(driver, "_drop_in", lambda name: str(tmp_path / f"{name}.unit"))
-    monkeypatch.setattr(commands, "JOURNAL", str(tmp_path / "journal"))
     return Hypervisor(None, "qemu:///system", systemctl)
 
 
@@ -39,7 +38,7 @@ def test_users_are_admitted_only_while_all_daemons_have_the_driver(host, tmp_pat
             if isinstance(change, driver.RestartDaemons):
                 assert {*change.services, *change.others} == {f"{name}.service" for name in DAEMONS}
                 running = configured
-            admitted.append((tmp_path / "enforced").exists())
+            admitted.append(Path(driver.ENFORCED).exists())
             assert not admitted[-1] or running == configured == set(DAEMONS)
         assert admitted[-1] == bool(running)
     assert not running

@@ -35,8 +35,6 @@ def store(tmp_path, monkeypatch):
     found = record_store.Store("h1", "shared", str(tmp_path), "first installation")
     for module in (records, cluster_records, state):
         monkeypatch.setattr(module, "read_store", lambda _host: found)
-    for module in (records, record_store):
-        monkeypatch.setattr(module, "LOCAL_INDEX", str(tmp_path / "local"))
     return found
 
 

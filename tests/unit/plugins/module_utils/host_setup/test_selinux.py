@@ -7,7 +7,6 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.setup import selinux
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.image_names import Mount
-from ansible_collections.kvmops.datacenter.plugins.module_utils._system import commands
 from ansible_collections.kvmops.datacenter.plugins.module_utils._system.distributions import FAMILIES
 
 MOUNTS = [Mount("/nas", "/", "nfs4", "a:/"), Mount("/bricks", "/", "fuse.glusterfs", "a:/"), Mount("/", "/", "xfs", "")]
@@ -21,7 +20,6 @@ def apply(tmp_path, monkeypatch):
     monkeypatch.setattr(selinux, "BOOLEANS", str(tmp_path / "booleans"))
     monkeypatch.setattr(selinux, "STATE", str(tmp_path))
     monkeypatch.setattr(selinux, "read_mounts", lambda: MOUNTS)
-    monkeypatch.setattr(commands, "JOURNAL", str(tmp_path / "journal"))
 
     def run(pools=(), locks=None, family="rhel"):
         called = []

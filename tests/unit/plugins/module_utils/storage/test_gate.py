@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 import libvirt
@@ -50,9 +49,7 @@ def pool() -> Pool:
 
 
 @pytest.fixture
-def host(pool: Pool, image_use: FakeImageUse, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Hypervisor:
-    """Return a host with a lock file of its own."""
-    monkeypatch.setattr(gate_lock, "lock_file", lambda: str(tmp_path / "lock"))
+def host(pool: Pool, image_use: FakeImageUse) -> Hypervisor:
     connection = FakeLibvirtObject(
         storagePoolLookupByName=pool, newStream=lambda _flags: FakeStream(), getURI="qemu:///system"
     )

@@ -330,12 +330,11 @@ def test_lock_is_tried_on_shared_storage_and_an_error_is_a_doubt(images, monkeyp
 
 
 def test_records_of_the_cluster_use_their_images(images, monkeypatch):
-    base, member = f"{images}/pool/base", images / "member.json"
+    base, member = f"{images}/pool/base", Path(cluster_records.MEMBER_FILE)
     member.write_text(json.dumps({"node": "h3", "directory": str(images), "peers": {}}))
     xml = f"<domain>{disk(f'<source file={base!r}/>')}</domain>"
     file = images / f"{'0' * 36}.json"
     file.write_text(json.dumps({"name": "web", "host": "h1", "xml": xml, "snapshots": []}))
-    monkeypatch.setattr(cluster_records, "MEMBER_FILE", str(member))
     host = Hypervisor(
         FakeLibvirtObject(getURI="qemu:///system", listAllDomains=[], listAllStoragePools=[]), "qemu:///system"
     )

@@ -38,8 +38,7 @@ def test_invalid_value(value: Any) -> None:
 
 
 @pytest.mark.parametrize("applied", range(4))
-def test_next_run_activates_the_settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, applied: int) -> None:
-    monkeypatch.setattr(commands, "JOURNAL", f"{tmp_path}/journal")
+def test_next_run_activates_the_settings(tmp_path: Path, applied: int) -> None:
     file, host = tmp_path / "qemu.conf", Hypervisor(None, "")
     file.write_text('vnc_password = "secret"\n')
     file.chmod(0o600)

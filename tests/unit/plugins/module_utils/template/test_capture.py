@@ -16,7 +16,6 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core import locks
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import (
     KvmError,
     NotFoundError,
@@ -179,7 +178,6 @@ class Host(Hypervisor):
 
 @pytest.fixture
 def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
-    monkeypatch.setattr(locks, "lock_file", lambda: str(tmp_path / "lock"))
     monkeypatch.setattr(capture, "require_sysprep", lambda _label: None)
     directory = tmp_path / "pool"
     directory.mkdir()
@@ -210,7 +208,7 @@ def test_disk_is_copied_with_its_backing_chain(host: Host, tmp_path: Path, spec:
         assert (prepared.size, prepared.capacity) == (Path(prepared.path).stat().st_size, 16 * MIB)
         assert prepared.source == {spec.source_type: spec.location}
     assert {path.name: path.read_bytes() for path in host.directory.iterdir()} == before
-    assert sorted(path.name for path in tmp_path.iterdir()) == ["lock", "pool"]
+    assert sorted(path.name for path in tmp_path.iterdir()) == ["pool"]
 
 
 def test_only_the_copy_is_sealed(host: Host, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -270,7 +268,7 @@ def test_vm_that_was_started_after_planning_is_rejected(host: Host, tmp_path: Pa
     host.domains[0]._state = RUNNING
     with pytest.raises(ValidationError, match="is running"), export_disk(host, source, str(tmp_path), 30):
         pass
-    assert sorted(path.name for path in tmp_path.iterdir()) == ["lock", "pool"]
+    assert sorted(path.name for path in tmp_path.iterdir()) == ["pool"]
 
 
 @pytest.mark.parametrize(

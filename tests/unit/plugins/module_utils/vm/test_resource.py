@@ -6,12 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import libvirt
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core import locks
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import (
     ConflictError,
     KvmError,
@@ -41,12 +39,6 @@ VM = (
     "<devices><interface type='network'><mac address='52:54:00:00:00:0a'/><source network='lan'/></interface></devices>"
     "</domain>"
 )
-
-
-@pytest.fixture(autouse=True)
-def _separate_locks(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Use separate locks, so that the tests do not wait for other VMs with the same names."""
-    monkeypatch.setattr(locks, "lock_file", lambda: str(tmp_path / "lock"))
 
 
 @pytest.fixture

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
@@ -53,9 +54,10 @@ def test_survey(lists, is_on, off, recorded, outdated):
 @pytest.mark.parametrize(
     "text", ["", "{", "[]", '{"format": 2, "hosts": {}}', '{"format": 1, "hosts": {"h3": 1}}', '{"format": 1}']
 )
-def test_unreadable_record_does_not_count(text, tmp_path, monkeypatch):
-    (tmp_path / "record").write_text(text)
-    monkeypatch.setattr(power_record, "RECORD", str(tmp_path / "record"))
+def test_unreadable_record_does_not_count(text):
+    record = Path(power_record.RECORD)
+    record.parent.mkdir()
+    record.write_text(text)
     assert power_record.read_record() is None
 
 

@@ -105,13 +105,12 @@ def test_unknown_sender_is_refused(environment, variables):
         sender_of(environment, variables)
 
 
-def test_lock_expires_unless_its_module_runs(monkeypatch, tmp_path):
-    monkeypatch.setattr(lease, "lock_file", lambda: tmp_path / "lock")
+def test_lock_expires_unless_its_module_runs():
     first = f"first-{os.getpid()}"
     assert lease.try_acquire(first)
     lease.release("second")
     assert not lease.try_acquire("second")
-    os.utime(tmp_path / "lock.request", (0, 0))
+    os.utime(f"{lease.lock_file()}.request", (0, 0))
     command, pipe = [sys.executable, "-Sc", "print(flush=True); open(0).read()"], subprocess.PIPE
     with subprocess.Popen(command, stdin=pipe, stdout=pipe, env={lease.MARKER: first}) as module:
         module.stdout.readline()
