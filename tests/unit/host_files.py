@@ -5,6 +5,7 @@
 
 The functions of Python are replaced instead of the constants of the collection, so a new path needs no entry here. An
 audit hook fails a test that reaches such a path in another way. Child processes and C libraries see the real files.
+/proc is not redirected, because tests of processes need it.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ from typing import Any
 
 import pytest
 
-_OF_A_HOST = re.compile(r"/(boot|etc|mnt|run|srv|sys|var|proc/(net|sys))(/|$)|/usr/local/lib/kvmops|/dev/kvm$")
+_OF_A_HOST = re.compile(r"/(boot|etc|mnt|run|srv|sys|var)(/|$)|/usr/local/lib/kvmops|/dev/kvm$")
 _OF_THE_TESTS = tuple(
     f"{folder}/" for folder in (Path(__file__).parents[2], sys.prefix, sys.base_prefix, tempfile.gettempdir())
 )

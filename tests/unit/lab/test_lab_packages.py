@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
 from kvmlab import apt, image
@@ -82,8 +84,8 @@ def test_os_release(text: str, fields: tuple[str, str, str]) -> None:
     assert (os_release["ID"], os_release["VERSION_CODENAME"], os_release["NAME"]) == fields
 
 
-def test_unsupported_distribution(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(apt, "os_release", lambda _text: {"ID": "fedora", "PRETTY_NAME": "Fedora Linux 41"})
+def test_unsupported_distribution() -> None:
+    Path("/etc/os-release").write_text('ID=fedora\nPRETTY_NAME="Fedora Linux 41"\n')
     with pytest.raises(LabError, match="not on Fedora Linux 41"):
         apt.machine_release()
 

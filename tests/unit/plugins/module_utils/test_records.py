@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
+from pathlib import Path
 
 import libvirt
 import pytest
@@ -35,6 +36,7 @@ def store(tmp_path, monkeypatch):
     found = record_store.Store("h1", "shared", str(tmp_path), "first installation")
     for module in (records, cluster_records, state):
         monkeypatch.setattr(module, "read_store", lambda _host: found)
+    Path(record_store.LOCAL_INDEX).parent.mkdir()
     return found
 
 
