@@ -337,7 +337,7 @@ def test_xml_transform_cannot_use_external_entities(tmp_path: Path) -> None:
         "<xsl:stylesheet", doctype + "<xsl:stylesheet", 1
     )
     output = output_of(transform)
-    assert "xml_transform" in output
+    assert "set /domain/vcpu/text() 1 -> none" in output
     assert "hunter2" not in output
 
 

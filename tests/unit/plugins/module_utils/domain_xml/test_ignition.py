@@ -221,5 +221,7 @@ def test_other_sysinfo_entries_are_kept(before: str, enabled: str, disabled: str
 
 def test_new_vm_matches_the_schema() -> None:
     plan = make_plan(None, FakePlanContext(), template="tiny", ignition=EMPTY)
-    (definition,) = (change for change in plan.changes if isinstance(change, DefineVm))
-    schema().assertValid(parse_xml(definition.xml))
+    definitions = [change for change in plan.changes if isinstance(change, DefineVm)]
+    assert definitions
+    for definition in definitions:
+        schema().assertValid(parse_xml(definition.xml))
