@@ -124,12 +124,15 @@ def test_listing(source):
     assert [tuple(entry.values()) for entry in parse_applications(output)] == [(*row, source) for row in expected]
 
 
-def test_script_lists_the_packages_of_this_machine(monkeypatch):
+def test_script_lists_the_packages_of_dpkg(monkeypatch, tmp_path):
+    fields = "Status: install ok installed\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: none\n"
+    (tmp_path / "status").write_text(f"Package: only\n{fields}")
+    monkeypatch.setenv("DPKG_ADMINDIR", str(tmp_path))
     agent, requests = fake_agent(monkeypatch, WINDOWS)
     start_listing(agent, is_windows=False)
     started = requests[0]["arguments"]
     output = subprocess.run([started["path"], *started["arg"]], capture_output=True, text=True, check=True).stdout
-    assert "bash" in [entry["name"] for entry in parse_applications(output)]
+    assert [entry["name"] for entry in parse_applications(output)] == ["only"]
 
 
 @pytest.mark.parametrize(
