@@ -107,14 +107,14 @@ class Cluster:
     def set_up(self, storage_seconds: int = 5) -> None:
         """Create the pool, the template, and the cluster. A lab that was kept only gets the playbook ha again."""
         if not self.shell("h1", "find /etc -maxdepth 1 -name kvmops-ha.json"):
-            self._tune_storage(storage_seconds)
+            self.tune_storage(storage_seconds)
             self.play("storage")
             defaults = {"memory": "128MiB", "vcpus": 1}
             self.run("h1", "kvm_template", name=TEMPLATE, version="1", src=TINY, pool=POOL, defaults=defaults)
         self.play("ha")
         self.wait_until_healthy()
 
-    def _tune_storage(self, seconds: int) -> None:
+    def tune_storage(self, seconds: int = 5) -> None:
         """Run the documented command with another time after which GlusterFS gives up on a host."""
         (*tuning,) = commands("shared-storage.md")
         self.shell("h1", "\n".join(tuning).replace(" 2", f" {seconds}"))

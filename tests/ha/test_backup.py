@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from tests.ha.support import eventually
-from tests.ha.test_vms import BLANK, HA, check_state
+from tests.ha.vms import BLANK, HA, check_state
 from tests.integration.support.backups import SavedVm
 
 NAME, TARGET = "db01", "/srv/shared/ha-backups"

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from tests.ha.test_vms import BLANK, HA, check_state, info
+from tests.ha.vms import BLANK, HA, check_state, info
 
 OPTIONS = {
     "fixed": {"migrate": False},

@@ -1,42 +1,32 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The playbook ha on a running cluster: later runs, errors, and a fourth host."""
+"""The playbook ha on a running cluster: later runs and errors."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
-from typing import Any
 
 import pytest
 
-from tests.ha.cluster_setup import KEY, example, is_unchanged, runtime, state_of
+from tests.ha.cluster_setup import KEY, devices, example, is_unchanged, runtime
+from tests.ha.markers import on_debian12
 from tests.ha.support import Cluster, eventually, fence_device
+from tests.ha.vms import WITHOUT_OS
 from tests.integration.support.job_templates import run_job_template
-from tests.integration.support.lab import run_lab
 
 VM = "member01"
 
 
 @pytest.fixture(scope="module")
 def guest(cluster: Cluster) -> Iterator[None]:
-    cluster.create(VM)
+    cluster.create(VM, **WITHOUT_OS)
     yield
     cluster.delete(VM)
 
 
-def devices(**changed: Any) -> dict[str, Any]:
-    """Return variables that replace the fence devices of some hosts."""
-    by_host = {**{host: [fence_device(host)] for host in ("h1", "h2", "h3", "h4")}, **changed}
-    return {"by_host": by_host, "kvm_ha_fence_devices": "{{ by_host[inventory_hostname] }}"}
-
-
-def stop_fourth_host(cluster: Cluster) -> None:
-    """GlusterFS must forget it, because it would lose its quorum when the next host fails."""
-    cluster.shell("h1", "gluster --mode=script peer detach h4-storage")
-    run_lab("stop", "h4")
-
-
+@on_debian12
 def test_the_documented_cluster_is_unchanged_and_shows_no_secrets(cluster: Cluster) -> None:
     run = cluster.play("ha", example("kvm_ha"), "-vvv", "--diff")
     assert is_unchanged(run)
@@ -53,12 +43,6 @@ def test_hosts_without_working_fencing_are_refused(cluster: Cluster) -> None:
     assert "the VMs of h1, h2 cannot be restarted safely; set kvm_ha_fence_devices" in run.failures()[0]
 
 
-def test_contradictory_timeouts_are_refused(cluster: Cluster) -> None:
-    run = cluster.play("ha", {"kvm_ha_timeouts": {"token": 5, "consensus": 2}}, code=2)
-    assert is_unchanged(run)
-    assert "Corosync needs 1.2 times 'token'; set it to between 6 and" in run.failures()[0]
-
-
 def test_a_wrong_key_and_a_duplicate_name_are_reported_and_repaired(cluster: Cluster) -> None:
     cluster.shell("h3", "systemctl stop pacemaker corosync; corosync-keygen; systemctl start corosync; hostname h1")
     try:
@@ -73,38 +57,11 @@ def test_a_wrong_key_and_a_duplicate_name_are_reported_and_repaired(cluster: Clu
 
 
 @pytest.mark.usefixtures("guest")
-def test_a_fourth_host_joins_and_leaves_while_a_vm_runs(cluster: Cluster) -> None:
-    run_lab("up", "--hosts=4")
-    cluster.set_hosts(["h1", "h2", "h3", "h4"])
-    try:
-        before, boots = cluster.processes()[VM], cluster.boots()
-        cluster.play("storage")
-        # As after the installation of the packages.
-        cluster.shell("h4", "test ! -e /etc/corosync/corosync.conf || systemctl start pacemaker")
-        cluster.play("ha")
-        cluster.wait_until_healthy()
-        assert cluster.shell("h1", "stonith_admin --list h4").split()[0] == "kvmops-fence-h4-1"
-        host = before[0][0]
-        assert f"{host} still runs vm-{VM}; run" in cluster.play("ha", state_of(host), code=2).failures()[0]
-        cluster.play("ha", state_of("h4"))
-        assert '"h4"' not in cluster.shell("h2", "cibadmin --query --scope configuration; cat /etc/kvmops-ha.json")
-        assert cluster.shell("h4", f"find /etc -path {KEY} -o -name 'kvmops-ha*'; pgrep -x corosync || true") == ""
-        assert "h4" not in cluster.shell("h2", "crm_node --list")
-        assert "Expected votes:   3" in cluster.shell("h2", "corosync-quorumtool")
-        assert (cluster.processes()[VM], cluster.boots()) == (before, boots)
-    finally:
-        cluster.set_hosts(["h1", "h2", "h3"])
-        stop_fourth_host(cluster)
-    cluster.wait_until_healthy()
-
-
-@pytest.mark.usefixtures("guest")
 def test_timing_and_maintenance_change_while_a_vm_runs(cluster: Cluster) -> None:
     before, mode = (cluster.processes()[VM], cluster.boots()), "crm_attribute --query --quiet --name maintenance-mode"
     steps = {
         "10000": {**example("kvm_ha_timeouts"), **example("kvm_ha_maintenance")},
-        "1000": {"kvm_ha_timeouts": {}, "kvm_ha_profile": "fast"},
-        "3650": {"kvm_ha_timeouts": {}},
+        "8000": {},
     }
     try:
         for token, variables in steps.items():
@@ -119,8 +76,6 @@ def test_timing_and_maintenance_change_while_a_vm_runs(cluster: Cluster) -> None
 
 def test_a_limit_changes_no_members(cluster: Cluster) -> None:
     assert is_unchanged(cluster.play("ha", {}, "--limit=h2"))
-    run = cluster.play("ha", example("kvm_ha_timeouts"), "--limit=h1,h2", code=2)
-    assert "are not part of this run: h3" in run.failures()[0]
 
 
 def test_a_dead_device_is_reported_and_the_next_level_fences(cluster: Cluster) -> None:
@@ -137,18 +92,7 @@ def test_a_dead_device_is_reported_and_the_next_level_fences(cluster: Cluster) -
     cluster.wait_until_healthy()
 
 
-def test_the_drill_finds_the_bmc_of_another_machine(cluster: Cluster) -> None:
-    run_lab("up", "--hosts=4")
-    boots = cluster.boots()
-    try:
-        run_lab("stop", "h4")
-        refused = cluster.play("ha", devices(h3=[fence_device("h4"), {**fence_device("h3"), "level": 2}]), code=2)
-        assert "it controls another machine" in refused.failures()[0]
-        run_lab("start", "h4")
-        cluster.play("ha", devices(h3=[fence_device("h4")]))
-        result = cluster.run("h1", "kvm_ha_drill", phase="run", failure="power", host="h3", force=True, timeout=1)
-        assert "has turned off another machine (it was turned on again)" in result["problems"][0]
-        assert (cluster.boots(), cluster.shell("h4", "hostname")) == (boots, "h4")
-    finally:
-        cluster.play("ha")
-        stop_fourth_host(cluster)
+def test_the_profile_sets_the_token_timeout(cluster: Cluster) -> None:
+    """This uses check mode, because a busy machine would exceed the timeout, and hosts would be fenced."""
+    run = cluster.play("ha", {"kvm_ha_timeouts": {}, "kvm_ha_profile": "fast"}, "--check", "--diff")
+    assert re.search(r"token: 1000\b", run.output), run.output

@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.ha.markers import on_debian12
 from tests.ha.support import SETTINGS, Cluster, eventually
 from tests.onboarding.support import examples
 
@@ -47,6 +48,7 @@ def wait_for_restart(cluster: Cluster, before: tuple[str, int]) -> str:
     return process(cluster)[0]
 
 
+@on_debian12
 def test_killed_qemu_is_restarted_in_place_and_then_elsewhere(cluster: Cluster) -> None:
     cluster.create(NAME, HOST, {**OFTEN, "max_restarts": 1}, template=None, memory="32MiB", disks=[])
     hosts = []

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from tests.ha.support import eventually
-from tests.ha.test_vms import BLANK, HA
+from tests.ha.vms import BLANK, HA
 from tests.integration.support.lab import run_lab
 
 NETWORK = {"name": "planned", "mode": "isolated"}

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from tests.ha.cluster_setup import is_unchanged
+from tests.ha.vms import WITHOUT_OS
 
 SAVING = {
     "kvm_policy": {"name": "power_saving", "keep_quorum": False},
@@ -20,23 +21,20 @@ def test_host_leaves_without_fencing_and_joins_again(cluster):
     def fencings():
         return cluster.status().xpath("fence_history/fence_event/@completed")
 
-    cluster.create("saved", "h3")
-    try:
-        before = fencings()
-        cluster.play("balance", SAVING)
-        assert cluster.boots()["h3"] is None
-        assert cluster.running_on("saved") in (["h1"], ["h2"])
-        process = cluster.processes()["saved"]
-        assert is_unchanged(cluster.play("ha"))
-        # Whatever the policy says, h2 keeps its vote.
-        again = cluster.play("balance", {**SAVING, "kvm_power_management": True, "kvm_select": "on_h3"})
-        assert is_unchanged(again)
-        assert cluster.boots()["h3"] is None
-        cluster.play("power", START)
-        (node,) = cluster.status().xpath("nodes/node[@name='h3']")
-        assert (node.get("online"), node.get("standby")) == ("true", "false")
-        assert (fencings(), cluster.processes()["saved"]) == (before, process)
-    finally:
-        cluster.play("power", START)
-        cluster.wait_until_healthy()
-        cluster.delete("saved")
+    cluster.create("saved", "h3", **WITHOUT_OS)
+    before = fencings()
+    cluster.play("balance", SAVING)
+    assert cluster.boots()["h3"] is None
+    assert cluster.running_on("saved") in (["h1"], ["h2"])
+    process = cluster.processes()["saved"]
+    assert is_unchanged(cluster.play("ha"))
+    # Whatever the policy says, h2 keeps its vote.
+    again = cluster.play("balance", {**SAVING, "kvm_power_management": True, "kvm_select": "on_h3"})
+    assert is_unchanged(again)
+    assert cluster.boots()["h3"] is None
+    cluster.play("power", START)
+    (node,) = cluster.status().xpath("nodes/node[@name='h3']")
+    assert (node.get("online"), node.get("standby")) == ("true", "false")
+    assert (fencings(), cluster.processes()["saved"]) == (before, process)
+    cluster.wait_until_healthy()
+    cluster.delete("saved")

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from tests.ha.support import Cluster
-from tests.ha.test_vms import BLANK, HA, check_state
+from tests.ha.vms import BLANK, HA, check_state
 
 
 def test_requests_go_through_the_cluster(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
