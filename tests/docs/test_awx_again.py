@@ -10,6 +10,6 @@ __all__ = ["awx", "home"]
 
 def test_second_run_changes_nothing(awx, home):
     awx.prefix = "/api/"
-    first, second = (set_up(awx, home) for _run in range(2))
+    first, second = set_up(awx, home), set_up(awx, home, patch=False)
     assert (" changed=0 " in first, " changed=0 " in second) == (False, True)
     assert KEY.strip() not in first + second

@@ -243,7 +243,6 @@ def ansible(project, pattern, *options):
     return subprocess.run(command, input="", capture_output=True, text=True, check=False).stdout
 
 
-@pytest.mark.oldest
 def test_only_the_pinned_key_is_accepted(hosts, project):
     attempt(hosts, invite(hosts, project)[1])
     project.play("approve", kvm_approve_fingerprints=fingerprint(hosts), kvm_approve_name="new")

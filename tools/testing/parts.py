@@ -53,7 +53,7 @@ FULL = {
     "faults": Part("tests/faults tests/sequences tests/property", workers=3),
     "playbooks": Part(f"tests/integration/playbooks tests/integration/inventory {AS_USERS_DO}", workers=3),
     "hosts": Part("tests/onboarding tests/platforms tests/networks", workers=3),
-    "ha": Part("tests/ha", workers=3),
+    "ha": Part(f"tests/ha {IN_THIS_ORDER}", workers=3),
     "vm-hosts": Part("tests/vm_hosts"),
     "molecule": Part("tests/molecule --dist=load"),
     "oldest": Part(

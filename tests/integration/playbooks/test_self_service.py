@@ -187,7 +187,7 @@ def test_caller_cannot_choose_identity_or_configuration(lab):
 
 
 def test_setup_is_idempotent_checks_its_files_and_removes_the_command(lab, send):
-    assert " changed=0 " in set_up(lab).stdout
+    assert " changed=0 " in set_up(lab, patch=False).stdout
     lab.exec(NODE, "chown", "t-bob", self_service.INVENTORY)
     try:
         assert "ask an administrator" in send("t-ann", "list", code=1)

@@ -57,12 +57,14 @@ def write_inventory(lab, variables, hosts=None):
     lab.exec(NODE, "sh", "-c", f"cat > {INVENTORY}", stdin=json.dumps(inventory))
 
 
-def set_up(lab, *options):
-    """Run the command of the manual on the node, and return the process."""
+def set_up(lab, *options, patch=True):
+    """Run the command of the manual on the node, and return the process. `patch` lets Ansible save CPU time."""
     arguments = shlex.split(SETUP.replace("INVENTORY", INVENTORY))[1:]
     usage = {"ANSIBLE_CALLBACK_PLUGINS": f"{HOME}/callback", "KVMOPS_USAGE": f"{HOME}/usage"}
     usage |= {"ANSIBLE_CALLBACKS_ENABLED": "kvm_preload", "KVM_ARCHIVES": f"{HOME}/archives"}
     variables = {"LC_ALL": "C.UTF-8", "ANSIBLE_COLLECTIONS_PATH": HOME, "ANSIBLE_PIPELINING": "1", **usage}
+    if not patch:
+        del variables["ANSIBLE_CALLBACKS_ENABLED"]
     extra = json.dumps({"kvm_self_service_environment": usage})
     playbook = [f"{HOME}/bin/python", "-m", "ansible", "playbook", *arguments, "-e", extra, *options]
     return _run(lab.ssh(NODE, "env", *map("=".join, variables.items()), *playbook))

@@ -53,7 +53,9 @@ def run(command: str, directory: Path, code: int = 0, **variables: str) -> str:
     return process.stdout
 
 
-def set_up(awx: FakeAwx, home: Path, programs: str = "", options: str = "", **variables: str) -> str:
+def set_up(
+    awx: FakeAwx, home: Path, programs: str = "", options: str = "", patch: bool = True, **variables: str
+) -> str:
     """Run the playbook. As on the lab hosts, the archives and the bytecode of modules are only created once."""
     cache = (SUPPORT / "usercustomize.py").read_text()
     (home / "sitecustomize.py").write_text(f"{cache}FOLDER = '{home}/bytecode'\n")
@@ -67,7 +69,7 @@ def set_up(awx: FakeAwx, home: Path, programs: str = "", options: str = "", **va
         CONTROLLER_VERIFY_SSL="false",
         SSL_CERT_FILE=os.devnull,
         ANSIBLE_CALLBACK_PLUGINS=str(SUPPORT / "callback"),
-        ANSIBLE_CALLBACKS_ENABLED="kvm_preload",
+        ANSIBLE_CALLBACKS_ENABLED="kvm_preload" if patch else "",
         KVM_ARCHIVES=str(home / "archives"),
         PYTHONPATH=str(home),
         **variables,
