@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""MAC addresses of VMs that several hosts create in one run. The playbook takes too long for `make test`."""
+"""MAC addresses of VMs that several hosts create in one run."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from lxml import etree
 
-from tests.integration.playbooks.running import INVENTORY, play
+from tests.integration.playbooks.running import play
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import HOSTS, Lab
@@ -30,9 +30,8 @@ def _clean(lab: Lab) -> Iterator[None]:
         remove_all(lab.libvirt(host), PREFIX)
 
 
-def test_hosts_share_the_free_addresses_of_a_range(lab: Lab) -> None:
+def test_hosts_share_the_free_addresses_of_a_range(lab: Lab, run_module: Modules) -> None:
     """Nine of twelve addresses are in use. One of them is used on two hosts."""
-    run_module = Modules(str(INVENTORY))
     for host, macs in (("h1", MACS[:9]), ("h2", MACS[:1])):
         nics = [{**NIC, "name": f"n{mac[-1]}", "mac": mac} for mac in macs]
         assert_success(run_module(host, "kvm_vm", name=f"{PREFIX}old-{host}", nics=nics, **BARE))

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Changes of networks with running guests that take too long for `make test`."""
+"""Changes of networks with running guests. test_network_guests.py has the most common ones."""
 
 from __future__ import annotations
 
@@ -13,9 +13,8 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.wait import wait_for
 from lxml import etree
 
-from tests.integration.playbooks.running import INVENTORY
 from tests.integration.support.cleaning import remove_all
-from tests.integration.support.fixtures import HOST, assert_success, prepared_host
+from tests.integration.support.fixtures import HOST, assert_success
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
 from tests.integration.support.networks import (
@@ -35,14 +34,6 @@ from tests.integration.support.networks import (
     running_site,
     vm_options,
 )
-
-__all__ = ["prepared_host"]
-
-
-@pytest.fixture(scope="module")
-def run_module() -> Modules:
-    """Run modules on the hosts that are not VMs, because their guests are faster."""
-    return Modules(str(INVENTORY))
 
 
 @pytest.fixture(scope="module")
