@@ -22,7 +22,7 @@ from kvmlab.run import Log, run
 from kvmlab.settings import MANAGEMENT, STORAGE, VM_HOSTS, Host, Lab
 from kvmlab.vm_hosts_machine import Machine
 
-TIMEOUT = 300.0  # seconds; takes about 2 s on an idle machine
+TIMEOUT = 900.0  # seconds; takes about 2 s on an idle machine
 BRIDGES = {"mgmt": "br-mgmt", "stor": "br-stor", "sto2": "br-stor"}
 
 

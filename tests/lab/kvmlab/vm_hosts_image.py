@@ -22,9 +22,10 @@ from kvmlab.run import Log, run
 from kvmlab.settings import Lab
 from kvmlab.vm_hosts_machine import Machine
 
-REVISION = 1  # increase it if a change of the code below changes the image
+REVISION = 2  # increase it if a change of the code below changes the image
 ENABLED_UNITS = ("systemd-networkd", "libvirtd", "ssh")
-MASKED_UNITS = ("systemd-networkd-wait-online", "systemd-timesyncd")
+# Each first login of root would start user@0.
+MASKED_UNITS = ("systemd-networkd-wait-online", "systemd-timesyncd", "user@0.service")
 IDLE_UNITS = (
     *("pacemaker", "corosync", "pcsd", "pcsd-ruby", "sbd", "iscsid", "open-iscsi", "libvirt-guests"),
     *("ksm", "ksmtuned", "tuned"),
@@ -148,12 +149,12 @@ def _boot_and_save(machine: Machine, image: Image) -> None:
 
 
 def _wait_until_booted(machine: Machine) -> None:
-    """Wait until the system has booted, and drop its caches to reduce the size of the saved state."""
+    """Wait until the system has booted, and libvirt has cached the capabilities of QEMU."""
     with qmp.agent(machine.agent, BOOT_SECONDS) as agent:
         qmp.run_in_guest(
             agent, ["/bin/sh", "-c", "systemctl is-system-running --wait || systemctl --failed"], BOOT_SECONDS
         )
-        qmp.run_in_guest(agent, ["/bin/sh", "-c", "sync; echo 3 > /proc/sys/vm/drop_caches"])
+        qmp.run_in_guest(agent, ["/bin/sh", "-ec", "virsh capabilities; virsh domcapabilities; sync"], BOOT_SECONDS)
 
 
 def make_spare_disks(folder: Path) -> None:

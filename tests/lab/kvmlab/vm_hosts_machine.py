@@ -17,7 +17,9 @@ from kvmlab.errors import LabError
 from kvmlab.run import Argv, run
 
 MEMORY_MIB = 2048
-VCPUS = 2
+# With several emulated CPUs, one can run a breakpoint that another has already removed while the kernel patches its
+# code ("Oops: int3"). They also use CPU time while they wait for locks of a CPU whose thread is not running.
+VCPUS = 1
 NICS = ("mgmt", "stor", "sto2")
 
 
@@ -67,7 +69,7 @@ class Machine:
 
 def command_line(machine: Machine, loader: Path) -> list[str]:
     """Return the arguments of QEMU. A saved state can only be restored with the same hardware."""
-    argv = ["-name", machine.name, "-machine", "q35", "-accel", "tcg,thread=multi,tb-size=256"]
+    argv = ["-name", machine.name, "-machine", "q35", "-accel", "tcg,thread=single,tb-size=512"]
     # QEMU can emulate SVM, but KVM is not tested with it. With 5-level paging (la57), Linux 6.1.195 replaces the paths
     # in /proc/self/mountinfo with "xxx", so that systemd cannot mount file systems.
     # The other features are slow under emulation.
@@ -109,7 +111,7 @@ def _restore(machine: Machine, state: Path) -> None:
     with qmp.monitor(machine.monitor) as monitor, state.open("rb") as file:
         monitor.execute("getfd", {"fdname": "state"}, fds=(file.fileno(),))
         monitor.execute("migrate-incoming", {"uri": "fd:state"})
-        _wait_for_status(monitor, {"paused", "running"}, 60.0)
+        _wait_for_status(monitor, {"paused", "running"}, 600.0)
         monitor.execute("cont")
 
 
@@ -120,7 +122,7 @@ def save(machine: Machine, state: Path) -> None:
         monitor.execute("migrate-set-parameters", {"max-bandwidth": 8 << 30})
         monitor.execute("getfd", {"fdname": "state"}, fds=(file.fileno(),))
         monitor.execute("migrate", {"uri": "fd:state"})
-        _wait_for_status(monitor, {"postmigrate"}, 120.0)
+        _wait_for_status(monitor, {"postmigrate"}, 600.0)
     stop(machine)
 
 
