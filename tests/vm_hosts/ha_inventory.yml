@@ -11,8 +11,8 @@ kvm_hosts:
   vars:
     lab_name: "{{ lookup('ansible.builtin.env', 'KVMOPS_LAB_NAME', default='kvmops') }}"
     ansible_user: root
-    ansible_timeout: 60
-    ansible_ssh_args: -o ControlMaster=auto -o ControlPersist=900 -o ServerAliveInterval=15
+    ansible_timeout: 300
+    ansible_ssh_args: -o ControlMaster=auto -o ControlPersist=900 -o ServerAliveInterval=15 -o ServerAliveCountMax=12
     ansible_python_interpreter: /usr/bin/python3
     ansible_ssh_common_args: -F /run/{{ lab_name }}-lab/ssh_config
     ansible_control_path_dir: /run/{{ lab_name }}-lab/ansible
@@ -22,5 +22,5 @@ kvm_hosts:
     kvm_lock_pool: nas
     kvm_ha: true
     kvm_ha_sbd: true
-    # Emulated hosts can stall for seconds.
-    kvm_ha_timeouts: {token: 15}
+    # Emulated hosts can stall for seconds. With this token, the watchdogs wait for 60 s.
+    kvm_ha_timeouts: {token: 25}

@@ -14,7 +14,7 @@ from tests.integration.support.lab import NAME, SSH
 
 # A login takes seconds, so connections are shared. They end if the host does not answer.
 _SHARED = ("-oControlMaster=auto", "-oControlPersist=900", f"-oControlPath=/run/{NAME}-lab/resets-%C")
-_OPTIONS = (*_SHARED, "-oConnectTimeout=60", "-oServerAliveInterval=15")
+_OPTIONS = (*_SHARED, "-oConnectTimeout=300", "-oServerAliveInterval=15", "-oServerAliveCountMax=12")
 
 
 def on(host: str, script: str, check: bool = True) -> str:
@@ -27,7 +27,7 @@ def on(host: str, script: str, check: bool = True) -> str:
 
 def eventually(condition: Callable[[], object]) -> None:
     """Wait for a condition. Each check takes CPU time from the emulated hosts, so it is rare."""
-    deadline = time.monotonic() + 900
+    deadline = time.monotonic() + 1800
     while not condition():
         assert time.monotonic() < deadline
         time.sleep(8)

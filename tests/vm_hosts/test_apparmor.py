@@ -25,6 +25,7 @@ from tests.integration.support.marks import MarkedVm
 from tests.integration.support.modules import Modules
 from tests.integration.support.servers import nfs_export
 from tests.vm_hosts.confinement import enforced_profile, writable
+from tests.vm_hosts.emulated import EmulatedLab
 
 HOST, DESTINATION, SERVER = "v1", "v2", "h1"
 PREFIX = "t-aa-"
@@ -48,21 +49,14 @@ def add_template(lab: Lab, modules: Modules, host: str) -> None:
     assert_success(modules(host, "kvm_template", name=TEMPLATE, version="1", path="/data/guest.raw", pool=POOL))
 
 
-def clean(lab: Lab, host: str) -> None:
-    remove_all(lab.libvirt(host), PREFIX)
-    lab.exec(host, "sh", "-c", f"rm -rf /data /var/lib/kvmops-datacenter/migrated/{PREFIX}*")
-
-
 @pytest.fixture(scope="module")
 def golden(lab: Lab, run_module: Modules) -> Iterator[str]:
     """The image of a template. It does not change during the tests."""
-    clean(lab, HOST)
     add_pool(run_module, HOST, POOL)
     add_template(lab, run_module, HOST)
     digest, path = lab.exec(HOST, "sh", "-c", f"sha256sum /data/{POOL}/*.template.qcow2").split()
     yield path
     assert lab.exec(HOST, "sha256sum", path).split()[0] == digest
-    clean(lab, HOST)
 
 
 @pytest.fixture
@@ -139,7 +133,7 @@ def test_uefi_and_tpm_are_reverted(vm: MarkedVm, golden: str) -> None:
     assert writable(HOST, vm.name, variables) == [variables]
 
 
-@pytest.mark.parametrize("memory", [False, True], ids=["disks", "memory"])
+@pytest.mark.parametrize("memory", [pytest.param(False, marks=pytest.mark.debian12), True], ids=["disks", "memory"])
 def test_merge_after_revert(vm: MarkedVm, golden: str, memory: bool) -> None:
     vm.ensure(**CLONE)
     root = vm.path()
@@ -152,6 +146,7 @@ def test_merge_after_revert(vm: MarkedVm, golden: str, memory: bool) -> None:
     check_disks(vm, 1, 2, "vda")
 
 
+@pytest.mark.debian12
 def test_merge_of_backing_images(vm: MarkedVm) -> None:
     """The merge writes to one backing image, and changes the header of another one."""
     vm.ensure(**{**CLONE, "state": "stopped"})
@@ -193,6 +188,7 @@ def test_denied_merge_is_completed(vm: MarkedVm) -> None:
     check_disks(vm, 1, 2, "vda")
 
 
+@pytest.mark.debian12
 def test_incomplete_chain_is_repaired(vm: MarkedVm, golden: str) -> None:
     vm.ensure(**{**CLONE, "state": "stopped"})
     vm.virsh("snapshot-create-as", "s1", "--disk-only")
@@ -204,6 +200,7 @@ def test_incomplete_chain_is_repaired(vm: MarkedVm, golden: str) -> None:
     assert writable(HOST, vm.name, vm.path(), golden) == [vm.path()]
 
 
+@pytest.mark.debian12
 def test_saved_clone_with_snapshot(vm: MarkedVm, golden: str) -> None:
     vm.ensure(**CLONE)
     snapshot(vm, "s1")
@@ -268,10 +265,10 @@ def test_renamed_vm_and_its_clone_have_their_variables(vm: MarkedVm) -> None:
 
 
 @pytest.fixture(scope="module")
-def _destination(lab: Lab, run_module: Modules) -> Iterator[None]:
+def _destination(lab: EmulatedLab, run_module: Modules) -> None:
     """A second host with the same pool and template. QEMU has certificates on both hosts."""
     hosts = [HOST, DESTINATION]
-    clean(lab, DESTINATION)
+    lab.start(DESTINATION)
     add_pool(run_module, DESTINATION, POOL)
     add_template(lab, run_module, DESTINATION)
 
@@ -282,10 +279,6 @@ def _destination(lab: Lab, run_module: Modules) -> Iterator[None]:
     certificates = trust(HOST, "sign", ca_directory="/data/ca", **cluster)["host"]["certificates"]
     for host in hosts:
         trust(host, "trust", certificate=certificates[host], **cluster)
-    yield
-    for host in hosts:
-        trust(host, "remove")
-    clean(lab, DESTINATION)
 
 
 def migrate(vm: MarkedVm, **options: Any) -> MarkedVm:

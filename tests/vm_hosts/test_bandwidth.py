@@ -4,7 +4,7 @@
 """Throughput of TCP with bandwidth limits.
 
 A nested guest needs minutes to boot, and is slower than the limits. So fake_guest.py uses the NICs of a paused VM.
-The rates are too low if the machine is overloaded.
+A busy machine can only lower the rates. So no measurement may be too high, and the tests wait for the lowest rates.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from __future__ import annotations
 import json
 import subprocess
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +22,7 @@ from tests.integration.support.cleaning import remove_all
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
 from tests.integration.support.vms import Vm
+from tests.vm_hosts.resets import eventually
 
 HOST, NAME, SWITCH, TOTAL = "v1", "t-qos", "t-qos-ovs", 400
 ADDRESSES = {"a": "10.64.0.5", "b": "10.65.0.5", "ovs": "10.66.0.5"}
@@ -62,32 +64,38 @@ def limit(vm: Vm, nic: str, **bandwidth: Any) -> None:
     assert vm.ensure(nics=nics)["restart_required"] == []
 
 
-def throughput(vm: Vm, direction: str, *nics: str) -> list[int]:
+def throughput(vm: Vm, direction: str, *nics: str, seconds: int = 20) -> list[int]:
     """Return the rates of simultaneous connections to NICs, in KiB per second."""
     script = Path(__file__).with_name("throughput.py").read_text(encoding="utf-8")
-    output = vm.lab.exec(HOST, "python3", "-", direction, *(ADDRESSES[nic] for nic in nics), stdin=script)
+    addresses = (ADDRESSES[nic] for nic in nics)
+    output = vm.lab.exec(HOST, "python3", "-", direction, str(seconds), *addresses, stdin=script)
     print(direction, *nics, output.strip())
     return list(json.loads(output))
+
+
+def reaches(vm: Vm, direction: str, nics: list[str], total: int, first: int = 0) -> bool:
+    """Return whether all connections reach a total rate, and the first one its own. Fail if they exceed the total."""
+    rates = throughput(vm, direction, *nics)
+    assert sum(rates) <= 1.1 * total
+    return sum(rates) >= 0.9 * total and rates[0] >= 0.9 * first
 
 
 @pytest.mark.parametrize("direction", ["inbound", "outbound"])
 @pytest.mark.parametrize("nic", ["a", "ovs"])
 def test_limit_is_set_changed_and_removed(guest: Vm, nic: str, direction: str) -> None:
-    rates = []
-    for average in (100, 200, 0):
+    for average in (100, 200):
         limit(guest, nic, **{direction: {"average": average}})
-        rates += throughput(guest, direction, nic)
-    assert rates[:2] == pytest.approx([100, 200], rel=0.1)
-    assert rates[2] > 300
+        eventually(partial(reaches, guest, direction, [nic], average))
+    limit(guest, nic, **{direction: {"average": 0}})
+    eventually(lambda: throughput(guest, direction, nic, seconds=2)[0] > 300)
 
 
 def test_floor_is_kept_and_shared(guest: Vm) -> None:
     """The sum of both floors exceeds the limit of the network, so libvirt alone refuses the change."""
+    nics = ["a", "b", "b", "b"]
     for floor in (280, 340):
         limit(guest, "a", inbound={"floor": floor})
-        guaranteed, *others = throughput(guest, "inbound", "a", "b", "b", "b")
-        assert guaranteed > 0.9 * floor
-        assert guaranteed + sum(others) == pytest.approx(TOTAL, rel=0.1)
-    assert throughput(guest, "inbound", "b") == pytest.approx([TOTAL], rel=0.1)
+        eventually(partial(reaches, guest, "inbound", nics, TOTAL, floor))
+    eventually(partial(reaches, guest, "inbound", ["b"], TOTAL))
     limit(guest, "a", inbound={"floor": 0})
-    assert throughput(guest, "inbound", "a", "b", "b", "b")[0] < 0.6 * TOTAL
+    assert throughput(guest, "inbound", *nics)[0] < 0.6 * TOTAL

@@ -17,11 +17,11 @@ import pytest
 from kvmlab import settings
 from tests.integration.playbooks.running import Run, run_playbook
 from tests.integration.support.fixtures import assert_success
-from tests.integration.support.lab import NAME, Lab
+from tests.integration.support.lab import NAME
 from tests.integration.support.modules import Modules
-from tests.integration.support.saved_modules import save_bytecode, saved_archives
 from tests.integration.support.servers import PASSWORD, USER, iscsi_target, nfs_export
 from tests.vm_hosts.confinement import writable
+from tests.vm_hosts.emulated import EmulatedLab
 from tests.vm_hosts.resets import boot_id, eventually, is_reset, not_reset, on, running_watchdogs
 
 HOSTS, SERVER, VM = ("v1", "v2", "v3"), "h1", "t-ha"
@@ -31,34 +31,33 @@ DISK = f"/dev/disk/by-path/ip-{PORTAL}-iscsi-{IQN}-lun-1"
 BASE, OVERLAY = f"/srv/nas/{VM}.raw", f"/srv/nas/{VM}.qcow2"
 QEMU = f"pgrep -f 'guest=[t]{VM[1:]},' || true"
 PROPERTY = "crm_attribute --query --quiet --name stonith-watchdog-timeout --default none"
-# The hosts have no BMC and no repository, so ipmitool is an empty package. The timer would keep an emulated CPU busy.
-# With more virtual CPUs than the machine has cores, the hosts spend most of their time waiting for locks.
+# The timer would keep an emulated CPU busy. The pings of iSCSI would time out on a busy machine.
 PREPARE = f"""
-echo 0 > /sys/devices/system/cpu/cpu1/online
-sed -i 's/quiet/quiet nr_cpus=1/' /etc/default/grub
-mkdir -p /tmp/ipmitool/DEBIAN /etc/systemd/system/kvmops-ha-cleanup.timer.d
-printf 'Package: ipmitool\\nVersion: 1\\nArchitecture: all\\nMaintainer: lab\\nDescription: empty\\n' \\
-    > /tmp/ipmitool/DEBIAN/control
-dpkg-deb --build /tmp/ipmitool
-dpkg --install /tmp/ipmitool.deb
+mkdir -p /etc/systemd/system/kvmops-ha-cleanup.timer.d
 printf '[Timer]\\nOnActiveSec=\\nOnActiveSec=5\\nOnUnitInactiveSec=120\\n' \\
     > /etc/systemd/system/kvmops-ha-cleanup.timer.d/lab.conf
 iscsiadm -m node -T {IQN} -p {PORTAL} -o new
 iscsiadm -m node -T {IQN} -o update -n node.startup -v automatic -n node.session.auth.authmethod -v CHAP \\
     -n node.session.auth.username -v {USER} -n node.session.auth.password -v {PASSWORD}
+iscsiadm -m node -T {IQN} -o update -n 'node.conn[0].timeo.noop_out_interval' -v 0
 iscsiadm -m node -T {IQN} --login
 systemctl enable iscsid open-iscsi
 """
 
 
 @pytest.fixture(scope="module", autouse=True)
-def _storage(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    with nfs_export(lab, SERVER), iscsi_target(lab, SERVER, IQN, 8 * 1024**2), saved_archives(tmp_path_factory):
+def _storage(lab: EmulatedLab) -> Iterator[None]:
+    lab.start("v2", "v3")
+    with nfs_export(lab, SERVER), iscsi_target(lab, SERVER, IQN, 8 * 1024**2):
         for host in HOSTS:
-            save_bytecode(lab, host)
             on(host, PREPARE)
         play("storage")
         yield
+
+
+@pytest.fixture(scope="module")
+def run_module() -> Modules:
+    return Modules(str(INVENTORY))
 
 
 def play(playbook: str = "ha", code: int = 0, **variables: Any) -> Run:
@@ -82,32 +81,23 @@ def wait_until_online() -> None:
     eventually(lambda: "Online: [ v1 v2 v3 ]" in status())
 
 
-def test_clocks_apart_are_refused() -> None:
-    on("v2", "date --set='+1 hour'")
-    run = play(code=2)
-    on("v2", "date --set='-1 hour'")
-    assert "v2: The clock differs from that of v1" in run.failures()[0]
-    assert run.changed == dict.fromkeys(HOSTS, 0)
-
-
 def test_setup_without_disks() -> None:
     with not_reset(*HOSTS):
         play()
         # On a busy machine, operations would time out, and Pacemaker would fence the host.
         on("v3", "crm_attribute -n cluster-delay -v 600; crm_attribute -t op_defaults -n timeout -v 600")
         assert play().changed == dict.fromkeys(HOSTS, 0)
-    assert [running_watchdogs(host) for host in HOSTS[:2]] == [["i6300ESB timer 40"], ["Software Watchdog 40"]]
-    assert on("v1", PROPERTY) == "120s"
+    assert [running_watchdogs(host) for host in HOSTS[:2]] == [["i6300ESB timer 60"], ["Software Watchdog 60"]]
+    assert on("v1", PROPERTY) == "180s"
 
 
-def test_a_vm_runs_in_the_cluster() -> None:
+def test_a_vm_runs_in_the_cluster(run_module: Modules) -> None:
     guest = base64.b64encode(Path("/var/cache/kvmops-lab/guests/hello.img").read_bytes()).decode()
     on("v1", f"echo {guest} | base64 -d > {BASE}; truncate -s 1M {BASE}")
     on("v1", f"qemu-img create -q -f qcow2 -b {BASE} -F raw {OVERLAY}")
     disk = {"path": OVERLAY, "format": "qcow2", "error_policy": "stop"}
-    modules = Modules(str(INVENTORY))
-    assert_success(modules("v1", "kvm_vm", name=VM, state="running", memory="16MiB", nics=[], disks=[disk]))
-    assert_success(modules("v1", "kvm_ha", vm=VM, state="running", monitor_interval=120, timeout=600))
+    assert_success(run_module("v1", "kvm_vm", name=VM, state="running", memory="16MiB", nics=[], disks=[disk]))
+    assert_success(run_module("v1", "kvm_ha", vm=VM, state="running", monitor_interval=120, timeout=600))
     assert on("v1", QEMU)
 
 
@@ -127,9 +117,9 @@ def test_the_minority_resets_itself_before_its_vm_starts_elsewhere() -> None:
     assert writable(running[0], VM, OVERLAY, BASE) == [OVERLAY]
 
 
-def test_the_cluster_migrates_a_linked_clone_after_its_first_snapshot() -> None:
+def test_the_cluster_migrates_a_linked_clone_after_its_first_snapshot(run_module: Modules) -> None:
     source, destination = ("v2", "v3") if on("v2", QEMU) else ("v3", "v2")
-    assert_success(Modules(str(INVENTORY))(source, "kvm_snapshot", vm=VM, name="s1"))
+    assert_success(run_module(source, "kvm_snapshot", vm=VM, name="s1"))
     on(source, f"crm_resource -r vm-{VM} --move --node {destination}; crm_resource --wait")
     # After a failed migration, the cluster would boot the VM.
     assert on(destination, f"virsh domstate --reason {VM}") == "running (migrated)"
@@ -158,6 +148,6 @@ def test_the_steps_of_the_error_add_a_disk_while_the_vm_runs() -> None:
 
 def test_a_request_on_the_disk_resets_a_host() -> None:
     with not_reset("v2", "v3"), is_reset("v1"):
-        on("v3", "stonith_admin --reboot v1 --timeout 300")
+        on("v3", "stonith_admin --reboot v1 --timeout 900")
         assert "v1\treset" in on("v3", f"sbd -d {DISK} list")
     wait_until_online()

@@ -15,20 +15,20 @@ import pytest
 
 from kvmlab import qmp
 from tests.integration.support.fixtures import assert_success
-from tests.integration.support.lab import NAME, Lab
+from tests.integration.support.lab import NAME
 from tests.integration.support.modules import Modules
-from tests.integration.support.saved_modules import save_bytecode
 from tests.integration.support.vms import Vm
 from tests.networks.support import BOND, MODULE, OPENVSWITCH, SHARED_NIC, TRUNK, Hosts, absent, captured, switch
+from tests.vm_hosts.emulated import EmulatedLab
+from tests.vm_hosts.resets import eventually
 
 NAMES = ("v1", "v2")
 SLOW = {"kvm_network_batch_size": 2, "kvm_network_rollback_timeout": 600}
 
 
 @pytest.fixture(scope="module")
-def hosts(lab: Lab, run_module: Modules) -> Hosts:
-    for host in NAMES:
-        save_bytecode(lab, host)
+def hosts(lab: EmulatedLab, run_module: Modules) -> Hosts:
+    lab.start("v2")
     return Hosts(lab, run_module, Path(__file__).with_name("inventory.yml"))
 
 
@@ -86,7 +86,10 @@ def test_guests_and_addresses_move_to_a_bond_with_a_vlan_aware_bridge(hosts: Hos
     assert hosts.state("v1")["trunk"][3:] == ["10.78.0.21"]
     assert reaches(hosts, "br-web", "10.1.0.2")
     assert not reaches(hosts, "br-web", "10.1.0.3")
-    assert hosts.play({**BOND, **SLOW}).changed == {"v1": 0, "v2": 0}
+    options = {"uplinks": BOND["kvm_uplinks"], "networks": BOND["kvm_cluster_networks"]}
+    again = assert_success(hosts.modules("v1", "kvm_host_network", check=True, host="v1", **options))
+    assert again["plan"] == []
+    assert not assert_success(hosts.modules("v1", "kvm_network", networks=again["host"]["libvirt_networks"]))["changed"]
 
 
 def test_vlan_aware_bridge_drops_the_tags_of_a_guest(hosts: Hosts) -> None:
@@ -130,13 +133,13 @@ def test_wrong_management_vlan_is_rolled_back(hosts: Hosts) -> None:
         networks=[{**SHARED_NIC["kvm_cluster_networks"][0], "vlan": 99, "addresses": {"v1": "10.77.0.21/24"}}],
         timeout=60,
     )
-    print(result["msg"])
     assert "did not reach the host" in result["msg"]
-    assert hosts.state("v1") == before
+    eventually(lambda: hosts.state("v1") == before)
 
 
 def test_networks_exist_after_a_reboot(hosts: Hosts) -> None:
-    hosts.lab.reboot("v1", timeout=900)
+    hosts.modules.disconnect("v1")
+    hosts.lab.reboot("v1")
     assert hosts.shell("v1", "systemctl show --value -p Result systemd-networkd-wait-online") == "success"
     assert hosts.plan("v1") == []
     add_guest(hosts, "v1", "br-web", "10.1.0.1")
@@ -152,7 +155,7 @@ def test_open_vswitch_in_the_kernel(hosts: Hosts) -> None:
     networks = OPENVSWITCH["kvm_cluster_networks"] + absent("office", "lan")
     hosts.play({"kvm_uplinks": uplinks, "kvm_cluster_networks": networks, **SLOW})
     assert hosts.state("v2")["eth2"] == [9000, "ovs-system", True]
-    hosts.lab.reboot("v2", timeout=900)
+    hosts.lab.reboot("v2")
     assert hosts.play({**OPENVSWITCH, **SLOW}).changed == {"v1": 0, "v2": 0}
 
 

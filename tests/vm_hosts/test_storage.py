@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import base64
-import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -19,8 +18,9 @@ from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
 from tests.integration.support.servers import PASSWORD, USER, chap_secret, iscsi_target, nfs_export
 from tests.integration.support.vms import plan
+from tests.vm_hosts.resets import eventually
 
-HOST, SERVER = "v1", "h2"
+HOST, SERVER = "v1", "h1"
 PREFIX = "t-tier-"
 POOL, VOLUME = f"{PREFIX}pool", f"{PREFIX}volume"
 GROUP, DEVICE = "t_tier", "/dev/vdb"
@@ -95,10 +95,7 @@ def check_boot(lab: Lab, modules: Modules, disk: dict[str, Any], device: str) ->
     encoded_guest = base64.b64encode(GUEST.read_bytes()).decode()
     lab.exec(HOST, "sh", "-c", f"base64 -d | dd of={device} conv=fsync,notrunc status=none", stdin=encoded_guest)
     run_idempotent(modules, "kvm_vm", name=VM, **options, state="running")
-    deadline = time.monotonic() + 120
-    while GREETING not in (output := lab.exec(HOST, "cat", LOG, check=False)):
-        assert time.monotonic() < deadline, output
-        time.sleep(0.5)
+    eventually(lambda: GREETING in lab.exec(HOST, "cat", LOG, check=False))
     assert_success(modules(HOST, "kvm_vm", name=VM, state="stopped", force=True, timeout=1))
 
 

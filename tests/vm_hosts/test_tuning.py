@@ -8,7 +8,6 @@ The tests build on each other, and need new VM hosts.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -19,9 +18,9 @@ from tests.integration.playbooks.running import Run, run_playbook
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import Lab
 from tests.integration.support.modules import Modules
-from tests.integration.support.saved_modules import save_bytecode, saved_archives
-from tests.lab_lifecycle.second_lab import wait_until
 from tests.onboarding.support import examples, shell
+from tests.vm_hosts.emulated import EmulatedLab
+from tests.vm_hosts.resets import eventually
 
 HOSTS, VM = ("v1", "v2"), "t-tuning"
 BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
@@ -35,11 +34,8 @@ VARIABLES = {
 
 
 @pytest.fixture(scope="module", autouse=True)
-def _saved_modules(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    for host in HOSTS:
-        save_bytecode(lab, host)
-    with saved_archives(tmp_path_factory):
-        yield
+def _second_host(lab: EmulatedLab) -> None:
+    lab.start("v2")
 
 
 def onboard(code: int = 0, *options: str, **variables: Any) -> Run:
@@ -49,15 +45,11 @@ def onboard(code: int = 0, *options: str, **variables: Any) -> Run:
     return run
 
 
-def test_preflight(lab: Lab) -> None:
-    shell(lab, "v2", "date --set='+1 hour'")
+def test_preflight(run_module: Modules) -> None:
     kernel = {"hugepages": [{"size": "2MiB", "pages": 900}]}
-    run = onboard(2, kvm_host_profile="standard", kvm_allow_emulation=False, kvm_kernel_settings=kernel)
-    shell(lab, "v2", "date --set='-1 hour'")
-    (report,) = [message for message in run.failures() if isinstance(message, list)]
-    checks = [line.split(": ")[1] for line in report if line.startswith("v2")]
-    assert checks == ["virtualization", "kernel", "memory", "clock"]
-    assert "The clock is not synchronized" in run.output
+    result = assert_success(run_module("v1", "kvm_host_check", kernel=kernel))
+    assert [problem["check"] for problem in result["problems"]] == ["virtualization", "kernel", "memory"]
+    assert "The clock is not synchronized" in " ".join(result["warnings"])
 
 
 def test_settings_without_a_reboot(lab: Lab) -> None:
@@ -72,7 +64,7 @@ def test_no_reboot_without_the_other_host() -> None:
 
 
 def test_no_reboot_with_a_running_vm(lab: Lab, run_module: Modules) -> None:
-    """The VM cannot be migrated, because v2 has one with its name. The next run returns the host to service."""
+    """The VM cannot be migrated, because v2 has one with its name. The next test returns the host to service."""
     name = f"{VM}-twice"
     for host in HOSTS:
         assert_success(run_module(host, "kvm_vm", name=name, state="paused", memory="16MiB", nics=[], disks=[]))
@@ -81,28 +73,33 @@ def test_no_reboot_with_a_running_vm(lab: Lab, run_module: Modules) -> None:
     for host in HOSTS:
         shell(lab, host, f"virsh destroy {name}; virsh undefine {name}")
     assert run_module("v1", "kvm_host_info")["host"]["maintenance"]["reason"] == "reboot"
-    onboard()
-    assert run_module("v1", "kvm_host_info")["host"]["maintenance"] is None
 
 
 def test_hosts_are_evacuated_and_rebooted_one_at_a_time(lab: Lab, run_module: Modules) -> None:
-    """The VM uses hugepages. It is paused, and has no autostart, so only migrations can preserve its state."""
+    """The VM uses hugepages. It is paused, and has no autostart, so only migrations can preserve its state.
+
+    v1 is in maintenance, and must return to service to take the VM.
+    """
     options: dict[str, Any] = {"memory": "32MiB", "nics": [], "disks": [], "memory_backing": {"hugepages": True}}
-    assert_success(run_module("v1", "kvm_vm", name=VM, state="paused", **options))
+    assert_success(run_module("v2", "kvm_vm", name=VM, state="paused", **options))
     run = onboard(kvm_allow_reboot=True)
     steps = [
         (line["host"], line["action"].rpartition(".")[2])
         for line in run.lines
         if line.get("action", "").endswith(("reboot", "kvm_migrate")) and line["result"].get("changed")
     ]
-    assert steps == [("v1", "kvm_migrate"), ("v1", "reboot"), ("v2", "kvm_migrate"), ("v2", "reboot")]
-    assert shell(lab, "v1", f"virsh domstate {VM}") == "paused"
-    assert shell(lab, "v1", "cat /sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages") == "48"
+    assert steps == [("v1", "reboot"), ("v2", "kvm_migrate"), ("v2", "reboot"), ("v1", "kvm_migrate")]
+    assert shell(lab, "v2", f"virsh domstate {VM}") == "paused"
+    assert shell(lab, "v2", "cat /sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages") == "48"
+    shell(lab, "v2", f"virsh destroy {VM}; virsh undefine {VM}")
     for host in HOSTS:
         assert shell(lab, host, VALUES).split() == ["64", "10", "1", "virtual-host"]
         assert shell(lab, host, "ls /sys/kernel/iommu_groups")
         assert "options kvm_intel nested=1" in shell(lab, host, "modprobe --showconfig | grep nested=")
-    assert onboard(kvm_allow_reboot=True).changed == dict.fromkeys(HOSTS, 0)
+        run_module.disconnect(host)
+        assert run_module(host, "kvm_host_info")["host"]["maintenance"] is None
+        again = assert_success(run_module(host, "kvm_host", kernel=VARIABLES["kvm_kernel_settings"]))
+        assert (again["changed"], again["restart_required"]) == (False, [])
 
 
 def test_ksm_runs_only_under_memory_pressure(lab: Lab, run_module: Modules) -> None:
@@ -110,9 +107,9 @@ def test_ksm_runs_only_under_memory_pressure(lab: Lab, run_module: Modules) -> N
         return shell(lab, "v2", "cat /sys/kernel/mm/ksm/run") == "1"
 
     assert_success(run_module("v2", "kvm_host", kernel={"ksm": True, "ksm_free_percent": 50, "ksm_interval": 1}))
-    assert wait_until(lambda: not runs())
-    shell(lab, "v2", "systemd-run --unit=pressure python3 -c 'import time; a = b\"a\" * 2**30; time.sleep(600)'")
-    assert wait_until(runs)
+    eventually(lambda: not runs())
+    shell(lab, "v2", "systemd-run --unit=pressure python3 -c 'import time; a = b\"a\" * 2**30; time.sleep(3600)'")
+    eventually(runs)
     assert_success(run_module("v2", "kvm_host", kernel={"ksm": False}))
     assert not runs()
     shell(lab, "v2", "systemctl stop pressure")

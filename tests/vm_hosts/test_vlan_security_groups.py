@@ -43,7 +43,8 @@ def test_tagged_uplink_after_a_reboot(lab: Lab, run_module: Modules, vm: Vm) -> 
 
     rules = [{"protocol": "icmp", "remote": ["10.67.0.2"]}]
     assert_success(run_module(HOST, "kvm_security_group", name=NAME, rules=rules))
-    lab.reboot(HOST, timeout=900)
+    run_module.disconnect(HOST)
+    lab.reboot(HOST)
     assert not assert_success(run_module(HOST, "kvm_security_group", name=NAME, rules=rules))["changed"]
     shell(lab, HOST, CREATE)
     nic = {"bridge": NAME, "security_groups": [NAME], "allowed_addresses": ["10.67.0.5"]}

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs on a host: `throughput.py inbound|outbound ADDRESS...` prints the TCP payload of each guest in KiB/s."""
+"""Runs on a host: `throughput.py inbound|outbound SECONDS ADDRESS...` prints the TCP payload of each guest in KiB/s."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import sys
 import time
 
 # The first seconds contain the burst.
-WARM_UP, SECONDS = 5, 20
+WARM_UP = 5
 # The port in the guest, and the offset of tcpi_bytes_acked or tcpi_bytes_received in struct tcp_info.
 DIRECTIONS = {"inbound": (5001, 120), "outbound": (5002, 128)}
 
@@ -30,15 +30,19 @@ def transfer(connections: list[socket.socket], direction: str, seconds: float) -
     return [struct.unpack_from("Q", state, DIRECTIONS[direction][1])[0] for state in states]
 
 
-def main(direction: str, *addresses: str) -> None:
+def main(direction: str, seconds: str, *addresses: str) -> None:
     connections = [socket.create_connection((address, DIRECTIONS[direction][0]), 60) for address in addresses]
     for connection in connections:
         # Without a limit, the queues hold the data of many seconds, and acknowledgments lag behind.
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 2**16)
         # Discard unsent data at the end, so that it does not disturb the next measurement.
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-    first, last = (transfer(connections, direction, seconds) for seconds in (WARM_UP, SECONDS))
-    print([round((last[index] - start) / SECONDS / 1024) for index, start in enumerate(first)])
+    first = transfer(connections, direction, WARM_UP)
+    started = time.monotonic()
+    last = transfer(connections, direction, int(seconds))
+    # On a busy machine, the transfer can end late.
+    duration = time.monotonic() - started
+    print([round((last[index] - start) / duration / 1024) for index, start in enumerate(first)])
 
 
 if __name__ == "__main__":
