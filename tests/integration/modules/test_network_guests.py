@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""kvm_network with running guests. tests/vm_hosts/test_network_changes.py has more cases."""
+"""kvm_network with running guests. test_network_changes.py has more cases."""
 
 from __future__ import annotations
 
