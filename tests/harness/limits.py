@@ -18,10 +18,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from kvmlab import hosts
-from kvmlab.errors import LabError
-from kvmlab.lab import members
-from kvmlab.settings import Lab
+from tests.harness.lab_state import lab_state, output
 
 # Seconds for the tests of a directory, with their fixtures. pyproject.toml has the limit of all others.
 LIMITS = {
@@ -32,7 +29,6 @@ LIMITS = {
 # The state is read at this share of the limit, while the processes of the test still exist.
 REPORT_AT, KILL_AT = 0.9, 1.1
 PROCESSES = ("ps", "-eH", "--format=pid,stat,etimes,wchan:20,args", "--width=200")
-JOURNAL = ("journalctl", "--no-pager", "--lines=20")
 _ENDED = pytest.StashKey[threading.Event]()
 
 
@@ -64,7 +60,7 @@ def watch(item: pytest.Item, limit: float) -> None:
         return
     item.add_report_section("call", "stacks near the time limit", stacks())
     item.add_report_section("call", "processes near the time limit", output(PROCESSES))
-    item.add_report_section("call", "lab near the time limit", "\n".join(lab_state()))
+    item.add_report_section("call", "lab near the time limit", lab_state())
     while not ended.wait(limit * (KILL_AT - REPORT_AT)):
         subprocess.run(["pkill", "--signal=KILL", f"--parent={os.getpid()}"], check=False)
 
@@ -72,25 +68,5 @@ def watch(item: pytest.Item, limit: float) -> None:
 def stacks() -> str:
     with tempfile.TemporaryFile("w+") as file:
         faulthandler.dump_traceback(file)
-        file.seek(0)
-        return file.read()
-
-
-def lab_state() -> Iterator[str]:
-    """Yield the VMs and the last messages of each host."""
-    for host in members(Lab.from_environment(os.environ)):
-        yield f"== {host.name}"
-        try:
-            for command in (("virsh", "list", "--all"), JOURNAL):
-                yield output(hosts.inside(host, command))
-        except LabError as error:
-            yield str(error)
-
-
-def output(command) -> str:
-    """Return the output of a command, which may hang like the test."""
-    limited = ["timeout", "--signal=KILL", "10", *command]
-    with tempfile.TemporaryFile("w+", errors="replace") as file:
-        subprocess.run(limited, stdin=subprocess.DEVNULL, stdout=file, stderr=file, check=False)
         file.seek(0)
         return file.read()
