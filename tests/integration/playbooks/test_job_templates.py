@@ -309,7 +309,7 @@ def test_upgrade(jobs: Jobs, lab: Lab) -> None:
     with update_source(lab, [SECOND]) as updates:
         updates.publish("2")
         answers = {"kvm_only_hosts": [SECOND], "kvm_upgrade_packages": "t-upgrade*", "kvm_upgrade_reboot": "never"}
-        jobs.run("upgrade", answers, SECOND)
+        assert f"packages on {SECOND}: update t-upgrade" in jobs.run("upgrade", answers, SECOND).output
         assert updates.versions() == ["2"]
 
 

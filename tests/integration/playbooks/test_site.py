@@ -235,7 +235,7 @@ def test_clusters_have_separate_vms(lab: Lab, tmp_path: Path) -> None:
     connection_variables = yaml.safe_load(INVENTORY.read_text())["kvm_hosts"]["vars"]
     inventory = tmp_path / "clusters.json"
     inventory.write_text(json.dumps({"kvm_hosts": {"vars": connection_variables, "children": clusters}}))
-    defaults = {"kvm_vm_defaults": {"nics": [], "disks": [{"name": "root", "size": "1MiB"}]}}
+    defaults = {"kvm_vm_defaults": {"nics": [], "disks": []}}
     run = run_playbook("kvmops.datacenter.provision", defaults, "--check", inventory=inventory)
     assert run.code == 0, run.output
     hosts_by_vm = {name.removeprefix(f"{PREFIX}t_site_"): host for host, _object_type, name in run.plans()}

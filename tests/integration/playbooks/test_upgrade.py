@@ -69,7 +69,6 @@ def test_files_and_packages_of_the_administrator_stay(updates):
     assert f"would remove packages: {greedy}, {held}" in output
     assert f"{FIRST}: needs a reboot (/run/reboot-required)" in output
     assert "h1: not updated: it is not part of this run" in output
-    assert f"packages on {SECOND}: update {PREFIX}" in output
     assert [updates.has(host, HOOK) for host in HOSTS] == [False, True]
     assert set(upgrade(kvm_upgrade_reboot="never").changed.values()) == {0}
 
