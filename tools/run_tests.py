@@ -36,7 +36,9 @@ def run_pytest(name: str, part: Part, runner: Runner) -> Counts:
     """Run the tests of a part. The arguments of the part override the defaults."""
     junit, usage = runner.fresh(f"{name}.xml"), runner.fresh(f"{name}.usage")
     workers = ["-n", str(part.workers), "--dist=loadgroup", "--max-worker-restart=0"]
-    command = ["pytest", *workers, "-m", part.markers, f"--junitxml={junit}", "-ra", "--durations=10"]
+    # Long tracebacks would show the arguments of functions, such as all environment variables.
+    reports = [f"--junitxml={junit}", "--tb=short", "-ra", "--durations=10"]
+    command = ["pytest", *workers, "-m", part.markers, *reports]
     code = runner.run(name, [*command, *part.arguments.split()], {**part.environment, "KVMOPS_USAGE": str(usage)})
     counts = of_junit([junit] if junit.exists() else []).with_exit(code, "pytest")
     return counts + coverage(runner.root, part.covers, usage)

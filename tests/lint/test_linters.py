@@ -45,4 +45,5 @@ LINTERS = {
 @pytest.mark.parametrize("name", LINTERS)
 def test_linter(name):
     environment = {**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg")}
-    assert subprocess.call(LINTERS[name], cwd=ROOT, env=environment, stdin=subprocess.DEVNULL) == 0
+    code = subprocess.call(LINTERS[name], cwd=ROOT, env=environment, stdin=subprocess.DEVNULL)
+    assert code == 0

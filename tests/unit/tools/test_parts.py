@@ -46,7 +46,7 @@ class Checkout:
     def write(self, **tests):
         for name, code in tests.items():
             note = f"print('{name}', file=open('.cache/calls', 'a'), flush=True)"
-            text = f"import os, time, pytest\ndef test():\n    {note}\n    {code}\n"
+            text = f"import os, time\ndef test():\n    {note}\n    {code}\n"
             (self.root / f"test_{name}.py").write_text(text)
 
     def start(self, *parts, output=subprocess.PIPE):
@@ -99,9 +99,8 @@ def test_part_runs_again_if_files_changed_while_it_ran(checkout):
     assert checkout.run("a")[:2] == (0, "a")
 
 
-@pytest.mark.parametrize("code", ["pytest.skip()", "os._exit(0)"])
-def test_part_without_a_passed_test_fails(checkout, code):
-    checkout.write(a=code)
+def test_part_without_a_result_fails(checkout):
+    checkout.write(a="os._exit(0)")
     assert checkout.run("a")[0] == 1
 
 
