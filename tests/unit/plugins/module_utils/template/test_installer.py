@@ -168,6 +168,7 @@ def test_inspect_a_medium_without_libosinfo(monkeypatch: pytest.MonkeyPatch) -> 
     ],
 )
 def test_invalid_or_missing_medium_is_rejected(iso: str, message: str) -> None:
+    Path("/etc/hostname").write_text("host\n")
     with pytest.raises(ValidationError) as caught:
         inspect_iso(HOST, IsoSpec(iso), None, None, 30)
     assert message in str(caught.value)
@@ -260,6 +261,7 @@ def test_medium_as_drive_options(location: str, medium: dict[str, str]) -> None:
     ],
 )
 def test_missing_medium(location: str, missing: bool) -> None:
+    Path("/etc/hostname").touch()
     template = replace(TEMPLATE, source={"iso": location})
     message = f"Template 'inst:1': its medium {location} does not exist; restore the medium, or delete the template."
     assert medium_problem(HOST, template) == (message if missing else "")
