@@ -163,6 +163,7 @@ def test_hosts_can_only_connect_to_libvirt(cluster: Cluster) -> None:
     assert "uid=" not in cluster.lab.exec("h1", "sh", "-c", "ssh h2 id </dev/null 2>&1", check=False)
 
 
+@pytest.mark.quick
 def test_standard_profile_adds_exporters(cluster: Cluster) -> None:
     """One host of each release gets the profile."""
     cluster.set_variables(kvm_host_profile="{{ 'minimal' if inventory_hostname == 'h2' else 'standard' }}")
