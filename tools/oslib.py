@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import fcntl
 import os
 import re
 import shutil
@@ -65,8 +66,14 @@ def install(names: Iterable[str], log: Callable[[str], None]) -> None:
     if os.geteuid() != 0:
         raise CannotInstall(f"OS packages are missing. Run as root: apt-get install {text}")
     log(f"Installing OS packages: {text}")
-    for command in (["update"], ["install", "--yes", "--no-install-recommends", *packages_to_install]):
-        apt_get(command)
+    # Other workers and the labs lock the same directory, because `apt-get update` does not wait for its own lock.
+    lock = os.open("/usr", os.O_RDONLY)
+    try:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        apt_get(["update"])
+        apt_get(["install", "--yes", "--no-install-recommends", *packages_to_install])
+    finally:
+        os.close(lock)
 
 
 def apt_get(arguments: list[str]) -> None:

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import fcntl
+import os
 import re
 import tempfile
 from collections.abc import Iterable, Iterator, Sequence
@@ -65,7 +67,8 @@ def sources(wanted: str) -> list[str]:
     origin, codename = machine_release()
     for refresh in (False, True):
         if refresh:
-            update()
+            with only_installation():
+                update()
         listing = run(["apt-get", "indextargets", "--format", FORMAT, "Created-By: Packages"], "read apt's sources")
         lines = source_lines(listing, origin)
         if any(f" {codename} " in line for line in lines):
@@ -115,11 +118,26 @@ def available(entries: Sequence[str], options: Sequence[str]) -> list[str]:
     return sorted({next((name for name in names if name in existing), names[-1]) for names in choices} - {""})
 
 
+@contextmanager
+def only_installation() -> Iterator[None]:
+    """Wait for other labs and for tools/oslib.py. `apt-get update` and dpkg fail instead of waiting for their locks."""
+    lock = os.open("/usr", os.O_RDONLY)
+    try:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(lock)
+
+
 def install(packages: Iterable[str]) -> None:
-    """Install packages on this machine."""
+    """Install packages on this machine. Without any, only wait until another lab has completed its installation."""
     names = sorted(packages)
-    if known(names) != set(names):
-        update()
-    if attempt(["dpkg", "--audit"]).stdout.strip():
-        run(["dpkg", "--configure", "-a"], "complete an interrupted installation of packages")
-    run(["apt-get", *OPTIONS, "install", "-y", "-q", "--no-install-recommends", *names], f"install {' '.join(names)}")
+    with only_installation():
+        if not names:
+            return
+        if known(names) != set(names):
+            update()
+        if attempt(["dpkg", "--audit"]).stdout.strip():
+            run(["dpkg", "--configure", "-a"], "complete an interrupted installation of packages")
+        command = ["apt-get", *OPTIONS, "install", "-y", "-q", "--no-install-recommends", *names]
+        run(command, f"install {' '.join(names)}")

@@ -25,8 +25,7 @@ def install_tools(tools: Mapping[str, str]) -> None:
     missing = {
         package for tool, package in tools.items() if not (Path(tool).exists() if "/" in tool else installed(tool))
     }
-    if missing:
-        apt.install(missing)
+    apt.install(missing)
 
 
 def closure(packages: Sequence[str], pattern: str) -> list[str]:

@@ -71,4 +71,4 @@ def install_missing(log: Log) -> None:
     missing = {package for program, package in PROGRAMS.items() if not installed(program)}
     if missing:
         log(f"installing {', '.join(sorted(missing))}")
-        apt.install(missing)
+    apt.install(missing)
