@@ -4,17 +4,20 @@
 """The time limit of each test, and what a test that reaches it reports: all stacks, and the state of its lab.
 
 pytest-timeout ends the test with a signal. That does not interrupt a call of libvirt, and it does not apply to the
-clean-up after a failure. So the child processes, for which both would wait, are killed a little later.
+clean-up after a failure. So the child processes, for which both would wait, are killed a little later. If the test
+still does not end, as when Hypothesis repeats it, its worker exits.
 """
 
 from __future__ import annotations
 
 import faulthandler
 import os
-import subprocess
+import signal
 import tempfile
 import threading
+import time
 from collections.abc import Iterator
+from contextlib import suppress
 
 import pytest
 
@@ -28,6 +31,8 @@ LIMITS = {
 }
 # The state is read at this share of the limit, while the processes of the test still exist.
 REPORT_AT, KILL_AT = 0.9, 1.1
+# Seconds from the first kill until the worker exits.
+LAST_CHANCE = 900
 PROCESSES = ("ps", "-eH", "--format=pid,stat,etimes,wchan:20,args", "--width=200")
 _ENDED = pytest.StashKey[threading.Event]()
 
@@ -61,8 +66,27 @@ def watch(item: pytest.Item, limit: float) -> None:
     item.add_report_section("call", "stacks near the time limit", stacks())
     item.add_report_section("call", "processes near the time limit", output(PROCESSES))
     item.add_report_section("call", "lab near the time limit", lab_state())
+    deadline = time.monotonic() + limit * (KILL_AT - REPORT_AT) + LAST_CHANCE
     while not ended.wait(limit * (KILL_AT - REPORT_AT)):
-        subprocess.run(["pkill", "--signal=KILL", f"--parent={os.getpid()}"], check=False)
+        kill_descendants()
+        if time.monotonic() > deadline:
+            file = item.config.rootpath / ".cache" / "logs" / "stalled.log"
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(f"{item.nodeid}\n{stacks()}")
+            os._exit(1)
+
+
+def kill_descendants() -> None:
+    """A grandchild can hold the pipe that the test reads."""
+    rows = [tuple(map(int, row.split())) for row in output(("ps", "-eH", "--format=pid=,ppid=")).splitlines()]
+    family = [os.getpid()]
+    # ps lists each process after its parent.
+    for pid, parent in rows:
+        if parent in family:
+            family.append(pid)
+    for pid in family[1:]:
+        with suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGKILL)
 
 
 def stacks() -> str:

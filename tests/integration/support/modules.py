@@ -213,8 +213,13 @@ class _Server:
         assert requests
         assert responses
         request = {"module": module, "arguments": arguments, "killed_after": killed_after, "last_call": last_call}
-        print(json.dumps(request), file=requests, flush=True)
-        response = responses.readline()
+        try:
+            print(json.dumps(request), file=requests, flush=True)
+            response = responses.readline()
+        except BaseException:
+            # After the time limit of this test, the next one would get the response.
+            self.close()
+            raise
         assert response, (module, self._process.communicate())
         output, errors, exit_code = json.loads(response)
         return output, errors, exit_code
