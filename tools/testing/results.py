@@ -8,7 +8,9 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import sys
 from dataclasses import asdict, dataclass
+from importlib import metadata
 from pathlib import Path
 
 from tools.files import git, tracked
@@ -26,8 +28,9 @@ class Result:
 
 
 def tree_of(root: Path) -> str:
-    """Return a hash of the names, permissions, and content of all files, whether or not they are committed."""
-    digest = hashlib.sha256()
+    """Return a hash of all files, whether or not they are committed, and of what else changes a run of the tests."""
+    variables = [os.environ.get(name) for name in ("PYTEST_ADDOPTS", "KVMOPS_LAB_RELEASE")]
+    digest = hashlib.sha256(repr((sys.version, metadata.version("ansible-core"), variables)).encode())
     for name in sorted(tracked(root)):
         file = root / name
         digest.update(repr((name, os.access(file, os.X_OK), file.read_bytes())).encode())
@@ -57,5 +60,5 @@ def row(name: str, result: Result | None, tree: str) -> str:
     if result is None:
         return f"{name:<16}not run"
     verdict = "FAILED" if result.failed else "passed"
-    note = "" if result.tree == tree else "  (other files)"
+    note = "" if result.tree == tree else "  (other files or settings)"
     return f"{name:<16}{verdict:<8}{result.commit:<11}{result.seconds / 60:>6.1f} min{result.passed:>7} tests{note}"
