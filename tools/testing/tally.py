@@ -38,6 +38,8 @@ def name_of(case: ET.Element) -> str:
 def of_case(case: ET.Element) -> Counts:
     """Count a JUnit test case. Skipped tests count as failed."""
     name = name_of(case)
+    if not name:
+        return Counts(0, ["a worker has crashed, and the remaining tests have not run"])
     if case.find("skipped") is not None:
         return Counts(0, [f"{name} (skipped)"])
     failed = case.find("failure") is not None or case.find("error") is not None

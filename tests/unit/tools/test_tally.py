@@ -24,6 +24,11 @@ def test_junit_failures_errors_and_skipped_tests(tmp_path: Path) -> None:
     assert of_junit(tmp_path.glob("*.xml")) == Counts(1, ["a::bad", "a::broken", "left (skipped)"])
 
 
+def test_the_nameless_case_of_a_crashed_worker_has_not_passed(tmp_path: Path) -> None:
+    (tmp_path / "a.xml").write_text('<testsuite><testcase time="0.001"/></testsuite>')
+    assert of_junit([tmp_path / "a.xml"]) == Counts(0, ["a worker has crashed, and the remaining tests have not run"])
+
+
 def test_invalid_junit_file(tmp_path: Path) -> None:
     (tmp_path / "a.xml").write_text("<testsuites>")
     counts = of_junit([tmp_path / "a.xml"])
