@@ -27,6 +27,15 @@ def _new_lab(disposable_lab, tmp_path_factory):
         yield
 
 
+@pytest.fixture
+def finished():
+    """A list for the role. A scenario that has failed has not cleaned up, so the next one needs a new lab."""
+    roles = []
+    yield roles
+    if not roles and not os.environ.get("KVMOPS_KEEP_LAB"):
+        run_lab("down")
+
+
 def steps_with_tasks(role, output):
     """Return the steps that have run a task on a host. Molecule also succeeds without a playbook, or without hosts."""
     steps = re.findall(rf"(?s)\[{role} > (\w+)\] Executing(.*?)\[{role} > \1\] Executed: (\w+)", output)
@@ -34,14 +43,12 @@ def steps_with_tasks(role, output):
 
 
 @pytest.mark.parametrize("role", sorted(path.name for path in ROOT.glob("roles/*")))
-def test_scenario(role, tmp_path):
+def test_scenario(role, tmp_path, finished):
     environment = {**os.environ, "MOLECULE_EPHEMERAL_DIRECTORY": str(tmp_path), "NO_COLOR": "1", "COLUMNS": "200"}
     command = ["molecule", "test", f"--scenario-name={role}", "--destroy=never"]
     pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
     process = subprocess.run(command, cwd=ROOT, env=environment, text=True, check=False, **pipes)
     print(process.stdout)
-    if process.returncode and not os.environ.get("KVMOPS_KEEP_LAB"):
-        # The scenario has not cleaned up, so the next one needs a new lab.
-        run_lab("down")
     assert process.returncode == 0
+    finished.append(role)
     assert steps_with_tasks(role, process.stdout) >= STEPS
