@@ -33,7 +33,10 @@ _OF_THE_TESTS = tuple(
 # Users other than root have their lock files here.
 _LOCKS = f"{tempfile.gettempdir()}/kvmops-datacenter-"
 _EMPTY_HOST = ("etc", "run", "var/lib", tempfile.gettempdir().lstrip("/"))
-_WITH_ONE_PATH = "access chmod chown listdir lstat mkdir open readlink remove rmdir scandir stat statvfs unlink utime"
+_WITH_ONE_PATH = (
+    "access chmod chown getxattr listdir lstat mkdir mkfifo open readlink remove removexattr rmdir scandir setxattr "
+    "stat statvfs unlink utime"
+)
 _AUDITED = frozenset(
     ("open", "os.listdir", "os.scandir", "os.mkdir", "os.remove", "os.rename", "os.truncate", "sqlite3.connect")
 )
