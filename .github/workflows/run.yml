@@ -24,7 +24,7 @@ jobs:
       options: --privileged --init --volume /var/lib --volume /var/cache
     steps:
       # The tests of releases run the code of earlier commits.
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0
           persist-credentials: false
@@ -36,7 +36,7 @@ jobs:
           git config --global --add safe.directory "$PWD"
           sh -ec "$COMMAND"
 
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: logs-${{ inputs.name }}
