@@ -14,6 +14,7 @@ import pytest
 import yaml
 
 from tools.link import ROOT
+from tools.testing import results
 from tools.testing.parts import FULL, LAB_TESTS, QUICK
 from tools.testing.tally import Counts
 from tools.testing.usage import coverage
@@ -90,6 +91,13 @@ def test_result_only_applies_to_the_same_files(checkout):
     assert (code, parts, third.split()) == (0, "a", ["c", "not", "run"])
     assert (first.split()[2], "other files" in first) == (f"{checkout.commit}+", False)
     assert (second.split()[2], "other files" in second) == (checkout.commit, True)
+
+
+def test_result_of_selected_tests_does_not_apply_to_the_whole_part(tmp_path, monkeypatch):
+    monkeypatch.setattr(results, "tracked", lambda _root: [])
+    whole = results.tree_of(tmp_path)
+    monkeypatch.setenv("PYTEST_ADDOPTS", "-k some")
+    assert results.tree_of(tmp_path) != whole
 
 
 def test_part_runs_again_if_files_changed_while_it_ran(checkout):
