@@ -323,9 +323,9 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     module_result,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.query import apply_query, query_option
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.capabilities import baseline
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.state import read_host
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.statistics import read_statistics
+from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.cpus import baseline
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest.rates import (
     check_interval,
     statistics_options,

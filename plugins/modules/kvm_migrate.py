@@ -124,6 +124,17 @@ options:
     type: str
     choices: [abort, force]
     default: abort
+  skip_checks:
+    description:
+      - Checks to skip, so that libvirt decides. A refusal has the name of each check in brackets.
+      - Checks that protect data cannot be skipped.
+      - libvirt does not compare the CPUs for a running VM with the mode C(host-passthrough) or C(maximum). Without the
+        check V(cpu), its guest can crash on the destination.
+    type: list
+    elements: str
+    choices: [host_uuid, maintenance, devices, networks, port_groups, security_groups, machine, cpu, memory, firewall,
+              space]
+    default: []
   move_disks:
     description:
       - Disks to move, and their target pools. Mutually exclusive with O(destination).

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -248,7 +249,7 @@ def test_stateless_vm_is_restarted(vm: Vm) -> None:
 
 DISK = "<disk type='file' device='disk'><source file='{path}'/><target dev='vda' bus='virtio'/>{more}</disk>"
 LOCAL = "/var/lib/libvirt/images/t-migrate-a.raw"
-# Devices or a CPU of a stopped VM, and the reason why it cannot be migrated.
+# Devices of a stopped VM, and the reason why it cannot be migrated.
 REASONS = {
     "<hostdev mode='subsystem' type='usb'><source><vendor id='0x1234'/><product id='0x5678'/></source></hostdev>": (
         "it has a device of the host; detach it"
@@ -272,9 +273,6 @@ REASONS = {
     DISK.format(path="/var/lib/libvirt/t-migrate-small/a.raw", more=""): (
         "in pool 't-migrate-small' of the destination, which has "
     ),
-    "<cpu match='exact'><model fallback='forbid'>Skylake-Server</model></cpu>": (
-        "it has CPU features that h2 does not have; set a CPU model that both hosts support"
-    ),
 }
 
 
@@ -290,16 +288,27 @@ def test_each_reason_is_found_in_check_mode(vm: Vm, hosts: str) -> None:
     found = {}
     try:
         for part in REASONS:
-            cpu, device = (part, "") if part.startswith("<cpu") else ("", part)
             vm.lab.libvirt(hosts).defineXML(
                 f"<domain type='qemu'><name>{vm.name}</name><memory unit='MiB'>16</memory>"
-                f"<os><type machine='q35'>hvm</type></os>{cpu}<devices>{device}</devices></domain>"
+                f"<os><type machine='q35'>hvm</type></os><devices>{part}</devices></domain>"
             )
             found[part] = migrate(vm, check=True).get("msg", "")
             vm.domain.undefine()
     finally:
         vm.lab.exec(DESTINATION, "umount", small)
     assert {part: message for part, message in found.items() if REASONS[part] not in message} == {}
+
+
+def test_only_the_skipped_check_is_left_to_libvirt(vm: Vm, hosts: str) -> None:
+    """Neither host can emulate all features of the model, so they do not count."""
+    vm.lab.libvirt(hosts).defineXML(
+        f"<domain type='qemu'><name>{vm.name}</name><memory unit='MiB'>16</memory><os><type machine='q35'>hvm</type>"
+        f"</os><cpu><model>Skylake-Server</model></cpu><devices>{''.join(list(REASONS)[:2])}</devices></domain>"
+    )
+    assert re.findall(r"\[(\w+)\]", migrate(vm)["msg"]) == ["devices", "networks"]
+    assert re.findall(r"\[(\w+)\]", migrate(vm, skip_checks=["devices"])["msg"]) == ["networks"]
+    assert_success(migrate(vm, skip_checks=["devices", "networks"]))
+    assert vm.lab.domain(DESTINATION, vm.name).isPersistent()
 
 
 def copy_disk(vm: Vm) -> None:

@@ -11,16 +11,18 @@ from __future__ import annotations
 
 import os
 import socket
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
 from ..._core.dataclass import dataclass
+from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
-from ..._core.libs import etree, libvirt
+from ..._core.libs import libvirt
 from ..._core.units import KIB, MIB, format_size, libvirt_bytes
 from ..._host.facts.certificate import DIRECTORIES
 from ..._libvirt.backup_runs import foreign_checkpoints, has_backup_job
+from ..._libvirt.cpus import platform_of
 from ..._libvirt.existence import is_missing
 from ..._libvirt.filters import BASE, GROUP, content_of, groups_in, groups_of, read_filter
 from ..._libvirt.maintenance import HOOK, MAINTENANCE, parse_maintenance
@@ -30,12 +32,11 @@ from ..._xml.domain.devices.disk import target_of
 from ..._xml.xml import parse_xml
 from ..guest.host_networks import host_networks
 from ..lifecycle.monitor import PAUSED_SINCE_SAVE, has_inactive_images
-from .spec import TUNNEL, MigrationSpec
+from .cpu import cpu_problem
+from .spec import SKIPPABLE, TUNNEL, MigrationSpec
 from .state import VmOnHost
 
 _PAUSED, _IO_ERROR = 3, 5  # VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR
-_INCOMPATIBLE = 0  # VIR_CPU_COMPARE_INCOMPATIBLE
-_UPDATE_CPU = 4  # VIR_DOMAIN_XML_UPDATE_CPU
 _ALL_CELLS = -1  # VIR_NODE_MEMORY_STATS_ALL_CELLS
 _FIRST_PORT = 49152  # migration_port_min in qemu.conf
 _PORT_SECONDS = 3.0
@@ -65,10 +66,25 @@ class Candidate:
         return self.vm.is_active and not self.restarts
 
 
-def problems_of(candidate: Candidate) -> list[str]:
-    """Return all reasons why a VM cannot be migrated."""
-    checks = (*_ALWAYS, *(_RUNNING if candidate.is_live else (_memory,) if candidate.restarts else _STOPPED))
-    return list(dict.fromkeys(problem for check in checks for problem in check(candidate)))
+def problems_of(candidate: Candidate) -> list[tuple[str, str]]:
+    """Return all reasons why a VM cannot be migrated, each after the name of its check."""
+    checks = dict(_ALWAYS)
+    if candidate.is_live:
+        checks.update(_RUNNING)
+    else:
+        checks.update(_RESTARTED if candidate.restarts else _STOPPED)
+    wanted = {name: check for name, check in checks.items() if name not in candidate.spec.skip_checks}
+    return list(dict.fromkeys((name, problem) for name, check in wanted.items() for problem in check(candidate)))
+
+
+def refusal(spec: MigrationSpec, problems: Sequence[tuple[str, str]]) -> ValidationError:
+    """Return the error for the reasons of some checks. It tells which of them the user can skip."""
+    reasons = "; ".join(f"{problem} [{check}]" for check, problem in problems)
+    message = f"VM '{spec.name}' cannot be migrated to {spec.host}: {reasons}."
+    skippable = [check for check in SKIPPABLE if check in dict(problems)]
+    if skippable:
+        message += f" If the check {' or '.join(skippable)} is wrong, add it to the migration option skip_checks."
+    return ValidationError(message)
 
 
 def subnet_warnings(candidate: Candidate) -> Iterator[str]:
@@ -166,35 +182,18 @@ def _security_groups(candidate: Candidate) -> Iterator[str]:
 
 
 def _machine(candidate: Candidate) -> Iterator[str]:
-    """Check that the destination supports the machine type and the CPU."""
-    domain, connection = candidate.xml, candidate.peer.connection
-    system = domain.find("os/type")
-    platform = (None, system.get("arch"), system.get("machine"), domain.get("type"))
+    """Check that the destination supports the domain type and the machine type."""
     try:
-        connection.getDomainCapabilities(*platform, 0)
+        candidate.peer.connection.getDomainCapabilities(*platform_of(candidate.xml), 0)
     except libvirt.libvirtError as error:
         message = " ".join(str(error).split())
         yield f"cannot run on {candidate.spec.host} ({message}); update QEMU there, or choose another host"
-        return
-    cpu = _guest_cpu(candidate)
-    if cpu is None:
-        return
-    try:
-        result = connection.compareHypervisorCPU(*platform, etree.tostring(cpu, encoding="unicode"), 0)
-    except libvirt.libvirtError:
-        return  # this architecture has no comparison, and libvirt checks the CPU itself
-    if result == _INCOMPATIBLE:
-        yield (
-            f"has CPU features that {candidate.spec.host} does not have; set a CPU model that both hosts support with "
-            "the option cpu of kvm_vm, and restart the VM"
-        )
 
 
-def _guest_cpu(candidate: Candidate) -> Any | None:
-    """Return the CPU of the guest with all features. Without a model, the destination provides its own CPU."""
-    flags = _UPDATE_CPU if candidate.vm.is_active else _UPDATE_CPU | libvirt.VIR_DOMAIN_XML_INACTIVE
-    cpu = parse_xml(candidate.vm.domain.XMLDesc(flags)).find("cpu")
-    return cpu if cpu is not None and cpu.find("model") is not None else None
+def _cpu(candidate: Candidate) -> Iterator[str]:
+    problem = cpu_problem(candidate.xml, candidate.is_live, candidate.host, candidate.peer, candidate.spec.host)
+    if problem:
+        yield problem
 
 
 def _memory(candidate: Candidate) -> Iterator[str]:
@@ -252,6 +251,18 @@ def certificates(host: Hypervisor) -> str:
     return next(found, "") if host.is_local else ""
 
 
-_ALWAYS = (_hosts, _maintenance, _checkpoints, _devices, _networks, _ports, _security_groups, _machine)
-_RUNNING = (_memory, _job, _port)
-_STOPPED = (_saved_memory,)
+# SKIPPABLE of spec.py has those that protect no data.
+_ALWAYS = {
+    "host_uuid": _hosts,
+    "maintenance": _maintenance,
+    "checkpoints": _checkpoints,
+    "devices": _devices,
+    "networks": _networks,
+    "port_groups": _ports,
+    "security_groups": _security_groups,
+    "machine": _machine,
+    "cpu": _cpu,
+}
+_RUNNING = {"memory": _memory, "jobs": _job, "firewall": _port}
+_RESTARTED = {"memory": _memory}
+_STOPPED = {"saved_memory": _saved_memory}

@@ -66,6 +66,8 @@ class DiskPlan:
     rewritten: Sequence[str] = ()
     # Paths of the firmware variables if they are a volume.
     variables: Sequence[str] = ()
+    # The pools of the destination that are too small for the copies.
+    lacks: Sequence[str] = ()
     # Volumes ("pool/name") that are deleted on the source, because their content is part of a copy.
     merged: Sequence[str] = ()
 

@@ -77,6 +77,7 @@ class DiskPlanner:
             has_shared,
             dict(change for image, volume in placed for change in self._changed_path(image, volume)),
             tuple(dict.fromkeys(problems or self._problems_of(spec, copies))),
+            lacks=() if problems else tuple(self._lacks(copies)),
             rewritten=tuple(source_of(image.node) for image, volume in placed if volume.path in chained),
             variables=tuple(source_of(image.node) for image, _volume in placed if image.kind == VARIABLES),
         )
@@ -204,6 +205,9 @@ class DiskPlanner:
             else:
                 continue
             yield f"{copy.label} is a linked clone of {original.path}, {problem}; {_cure(copy)}"
+
+    def _lacks(self, copies: Sequence[DiskCopy]) -> Iterator[str]:
+        """Yield the pools that have no space for the copies of all VMs of this run."""
         if self._dry_run:
             self._planned.clear()
         for copy in copies:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import field
 from typing import Any
 
@@ -18,7 +19,7 @@ from ..lifecycle import journal
 from ..lifecycle.plan_context import PlanContext
 from ..lifecycle.state import require_domain
 from .changes import MigrateRunning, MigrateStateless, MigrateStopped
-from .checks import Candidate, certificates, is_same_host, problems_of, subnet_warnings
+from .checks import Candidate, certificates, is_same_host, problems_of, refusal, subnet_warnings
 from .complete import CompleteMigration
 from .copies import DiskPlan
 from .disks import DiskPlanner
@@ -107,17 +108,12 @@ class MigrationPlanner:
         disks = self._disks(spec, there).plan(spec, list(images_of(state, is_live)), leftovers)
         encryption, reason = self._encryption(spec, disks) if is_live else (NONE, "")
         candidate = Candidate(spec, encryption, here, xml, self._host, there, self._dry_run, restarts)
-        problems = [f"it {problem}" for problem in [*problems_of(candidate), *([reason] if reason else [])]]
-        problems += disks.problems
-        if here.domain.snapshotNum() and (disks.paths or not all(copy.read_only for copy in disks.copies)):
-            problems.append("its snapshots can only move with shared storage; delete them first")
-        if is_live and disks.has_shared and here.was_paused_on_arrival():
-            problems.append(
-                "it has been paused since it was migrated or restored, and QEMU would end and lose its memory; resume "
-                "it, or shut it down"
-            )
+        problems = [(check, f"it {problem}") for check, problem in problems_of(candidate)]
+        if reason:
+            problems.append(("encryption", f"it {reason}"))
+        problems += _disk_problems(candidate, disks)
         if problems:
-            raise ValidationError(f"VM '{spec.name}' cannot be migrated to {spec.host}: {'; '.join(problems)}.")
+            raise refusal(spec, problems)
         plan.warnings += subnet_warnings(candidate)
         disks = with_deletions(spec.name, disks, PlanContext(self._host), PlanContext(there), plan)
         migrate = MigrateRunning if is_live else MigrateStateless if restarts else MigrateStopped
@@ -155,6 +151,19 @@ class MigrationPlanner:
                     f"cannot be encrypted: the migration {reason}, which an SSH tunnel does not support; {advice}",
                 )
         return used, ""
+
+
+def _disk_problems(candidate: Candidate, disks: DiskPlan) -> Iterator[tuple[str, str]]:
+    """Yield the reasons why the images of a VM cannot move, each after the name of its check."""
+    for problem in disks.problems:
+        yield "disks", problem
+    for problem in () if "space" in candidate.spec.skip_checks else disks.lacks:
+        yield "space", problem
+    if candidate.vm.domain.snapshotNum() and (disks.paths or not all(copy.read_only for copy in disks.copies)):
+        yield "snapshots", "its snapshots can only move with shared storage; delete them first"
+    if candidate.is_live and disks.has_shared and candidate.vm.was_paused_on_arrival():
+        problem = "it has been paused since it was migrated or restored, and QEMU would end and lose its memory"
+        yield "paused", f"{problem}; resume it, or shut it down"
 
 
 @dataclass(frozen=True)

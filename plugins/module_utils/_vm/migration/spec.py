@@ -21,6 +21,11 @@ AUTO = "auto"
 SHARED, COPY, INCREMENTAL = "shared", "copy", "copy_incremental"
 TLS, TUNNEL, NONE = "tls", "tunnel", "none"
 FORCE = "force"
+# The checks that only predict libvirt. The others protect data.
+SKIPPABLE = (
+    *("host_uuid", "maintenance", "devices", "networks", "port_groups", "security_groups"),
+    *("machine", "cpu", "memory", "firewall", "space"),
+)
 
 _HIGHEST = {"max_downtime": 2_000_000, "connections": 255, "parallel": 64, "timeout": 7 * 24 * 3600}
 
@@ -41,6 +46,7 @@ class MigrationSpec:
     timeout: int = 0
     timeout_action: str = "abort"
     destination_name: str = ""
+    skip_checks: Sequence[str] = ()
 
     @property
     def host(self) -> str:
@@ -66,6 +72,7 @@ def migration_options() -> dict[str, Any]:
         "connections": {"type": "int", "default": 1},
         "parallel": {"type": "int", "default": 2},
         "timeout_action": {"type": "str", "choices": ["abort", FORCE], "default": "abort"},
+        "skip_checks": {"type": "list", "elements": "str", "choices": list(SKIPPABLE), "default": []},
         **progress_option(),
     }
 
@@ -111,6 +118,7 @@ def migration_specs(params: Mapping[str, Any], names: Sequence[str]) -> list[Mig
         timeout,
         params["timeout_action"],
         params["destination_name"] or "",
+        tuple(params["skip_checks"] or ()),
     )
     return [
         MigrationSpec(name, uri, address, live, storage, params["encryption"], *common)
