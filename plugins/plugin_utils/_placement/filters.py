@@ -27,6 +27,11 @@ def _lack(what: str, need: int, free: int) -> str:
     return f"the VM needs {amount(need)} {what}, and {amount(free)} is left" if need > max(free, 0) else ""
 
 
+def _migrates(vm: Vm, host: Host) -> bool:
+    """After the loss of its host, a VM is started again, and not migrated."""
+    return vm.origin is not None and vm.origin is not host and vm.origin.state != "unreachable"
+
+
 def maintenance(_vm: Vm, host: Host, _policy: Policy) -> str:
     return "" if host.state == UP else _STATES[host.state]
 
@@ -39,12 +44,7 @@ def migration(vm: Vm, host: Host, _policy: Policy) -> str:
 def pinning(vm: Vm, host: Host, _policy: Policy) -> str:
     if vm.pins and host.name not in vm.pins:
         return vm.entry.get("pinning") or f"the VM is pinned to {', '.join(sorted(vm.pins))}"
-    # After the loss of its host, a VM is started again, and not migrated.
-    if vm.origin is None or vm.origin is host or vm.origin.state == "unreachable":
-        return ""
-    if vm.entry.get("migratable") is False:
-        return "the VM is not migratable"
-    return "a VM with host devices cannot migrate while it runs" if vm.devices and vm.running else ""
+    return "the VM is not migratable" if _migrates(vm, host) and vm.entry.get("migratable") is False else ""
 
 
 def affinity(vm: Vm, host: Host, _policy: Policy) -> str:
@@ -80,6 +80,8 @@ def pools(vm: Vm, host: Host, _policy: Policy) -> str:
 
 
 def devices(vm: Vm, host: Host, _policy: Policy) -> str:
+    if vm.devices and vm.running and _migrates(vm, host):
+        return "a VM with host devices cannot migrate while it runs"
     for name in vm.devices:
         count, need = (host.entry.get("devices") or ()).count(name), vm.devices.count(name)
         free = max(count - host.devices_used[name] * vm.running, 0)
@@ -90,7 +92,12 @@ def devices(vm: Vm, host: Host, _policy: Policy) -> str:
 
 def cpu_model(vm: Vm, host: Host, _policy: Policy) -> str:
     model = vm.entry.get("cpu_model")
-    return f"it cannot provide the CPU model {model}" if model and model not in (host.cpu_models or [model]) else ""
+    if not model or model in (host.cpu_models or [model]):
+        return ""
+    # A VM whose own host lacks the model has only some of its features. The migration compares those.
+    if vm.origin and vm.origin.cpu_models and model not in vm.origin.cpu_models:
+        return ""
+    return f"it cannot provide the CPU model {model}"
 
 
 def cpus(vm: Vm, host: Host, policy: Policy) -> str:

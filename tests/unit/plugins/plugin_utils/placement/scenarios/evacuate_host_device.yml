@@ -11,11 +11,11 @@ given:
 expected:
   problems:
     - >-
-      VM 'a' fits on no host: h1 (maintenance: it is in maintenance); h2 (pinning: a VM with host devices cannot migrate while
+      VM 'a' fits on no host: h1 (maintenance: it is in maintenance); h2 (devices: a VM with host devices cannot migrate while
       it runs).
   explanations:
     a:
       reason: no host can take it
       rejected:
         h1: "maintenance: it is in maintenance"
-        h2: "pinning: a VM with host devices cannot migrate while it runs"
+        h2: "devices: a VM with host devices cannot migrate while it runs"
