@@ -111,6 +111,23 @@ def of_backups(cluster: str, host: Host, vms: Sequence[Facts], options: Options,
             yield finding("backup_old", vm["name"], cluster, host.name, days=days)
 
 
+def of_cpus(name: str, cluster: Cluster) -> Iterator[Finding]:
+    """Yield the VMs with CPU features that other hosts of their cluster lack."""
+    known = {host.name: host.facts["CPUs"] for host in cluster.hosts.values() if host.facts.get("CPUs")}
+    # Clusters have few kinds of CPUs.
+    kinds: dict[frozenset[str], list[str]] = {}
+    for host, cpus in known.items():
+        kinds.setdefault(frozenset(cpus["features"]), []).append(host)
+    for host, cpus in known.items():
+        for group in cpus["groups"]:
+            needed = set(group["features"])
+            lacking = [features for features in kinds if needed - features]
+            if lacking:
+                hosts = sorted(other for features in lacking for other in kinds[features])
+                missing = sorted(needed - frozenset.intersection(*lacking))
+                yield finding("cpu_mismatch", host, name, host, hosts=hosts, vms=group["vms"], names=missing)
+
+
 def of_duplicates(name: str, cluster: Cluster) -> Iterator[Finding]:
     """Yield the names that several hosts have. During a migration, one of the two VMs is paused."""
     places: dict[str, dict[str, Facts]] = {}

@@ -165,6 +165,7 @@ def _findings(report: model.Report, site: Site, seen: LastSeen, options: Options
     for name, cluster in site.clusters.items():
         yield from attention.of_absent_hosts(name, cluster, seen, site.failed)
         yield from attention.of_duplicates(name, cluster)
+        yield from attention.of_cpus(name, cluster)
         for failed in filter(None, map(site.failed.get, cluster.dead)):
             yield from attention.of_sources(name, failed)
     for name, host in site.hosts():

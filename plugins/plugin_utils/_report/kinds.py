@@ -111,6 +111,12 @@ KINDS = {
     ),
     "vm_agent_silent": Kind(WARNING, "vm", "Its guest agent does not answer.", "Check whether the guest hangs."),
     "vm_emulation": Kind(WARNING, "vm", "Is emulated, although its host has KVM.", "Change its domain type to kvm."),
+    "cpu_mismatch": Kind(
+        WARNING,
+        "host",
+        "Has VMs that cannot be migrated to {hosts}: {vms}. Missing CPU features: {names}.",
+        "Set kvm_cpu_model to baseline for new VMs. Give these ones a common CPU with the option cpu.",
+    ),
     "backup_missing": Kind(
         WARNING,
         "host",

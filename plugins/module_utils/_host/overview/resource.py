@@ -22,6 +22,7 @@ from ..facts.statistics import read_statistics
 from ..monitoring.history import pack
 from ..update.state import running_vms
 from . import machine, storage, vms
+from .cpus import read_cpus
 from .restarts import pending_changes
 from .sources import Source, Sources
 
@@ -50,6 +51,7 @@ def _without_storage(sources: Sources) -> dict[str, Source]:
         "VMs": partial(vms.each_vm, sources, "the definition", vms.read_vm),
         "restarts": partial(vms.each_vm, sources, "pending changes", pending_changes),
         "QEMU programs": lambda host: running_vms() if host.is_local else {},
+        "CPUs": partial(read_cpus, sources),
         "addresses": vms.read_ips,
         "guests": vms.read_guests,
         "upkeep": machine.read_upkeep,

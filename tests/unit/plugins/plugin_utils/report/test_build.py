@@ -284,3 +284,13 @@ def test_report_has_the_keys_of_the_model(report):
     }
     for key, kind in types.items():
         assert {frozenset(entry) for entry in report[key]} == {frozenset(kind.__annotations__)}
+
+
+def test_vms_with_cpu_features_that_other_hosts_lack():
+    groups = [{"features": ["avx", "clwb"], "vms": ["new"]}, {"features": ["avx"], "vms": ["common"]}]
+    hosts = {
+        "h1": overview(vm("new"), vm("common"), CPUs={"features": ["avx", "clwb"], "groups": groups}),
+        "h2": overview(CPUs={"features": ["avx", "clwb"], "groups": []}),
+        "h3": overview(CPUs={"features": ["avx"], "groups": []}),
+    }
+    assert findings(report_of(hosts)) == [("warning", "cpu_mismatch", "h1", ["h3"], ["new"], ["clwb"])]
