@@ -28,6 +28,7 @@
           number: "{{ kvm_assign_number | default(1) }}"
         vm_fleet_defaults: "{{ kvm_vm_defaults | default({}) }}"
         vm_fleet_mac_range: "{{ kvm_mac_range | default('') }}"
+        vm_fleet_cpu_model: "{{ kvm_cpu_model | default('') }}"
         vm_fleet_parallel: "{{ kvm_parallel | default(4) }}"
         vm_fleet_policy: "{{ kvm_policy | default(omit) }}"
         vm_fleet_affinity: "{{ kvm_affinity | default([]) }}"

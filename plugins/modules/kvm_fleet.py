@@ -59,6 +59,19 @@ options:
       - If set, a VM with high availability that is on another host is skipped with a warning. Its state is V(moved).
     type: list
     elements: str
+  cluster_cpu:
+    description:
+      - CPU of new VMs that have neither O(vms[].cpu.mode) nor O(vms[].cpu.model), and the usual domain type and
+        architecture of the host. The role C(vm_fleet) sets this option from C(kvm_cpu_model).
+    type: dict
+    suboptions:
+      model:
+        description: Name of a CPU model, or V(baseline) for the best CPU that all O(cluster_cpu.hosts) can provide.
+        type: str
+      hosts:
+        description: CPUs of the hosts, each in the format of RV(kvmops.datacenter.kvm_host_info#module:host.cpu).
+        type: list
+        elements: dict
   cluster_macs:
     description: Keeps MAC addresses unique in a cluster. The role C(vm_fleet) sets this option.
     type: dict
@@ -257,6 +270,7 @@ def main() -> None:
     with module_result(module) as report, connect_for_deletions(module) as host:
         host.assumed = AssumedObjects.from_params(module.params, module.check_mode)
         set_cluster_macs(host, module.params["cluster_macs"])
+        host.cluster_cpu = module.params["cluster_cpu"] or {}
         listed = fleet_specs(module.params)
         specs = with_clones(host, [*listed, *specs_to_purge(host, module.params)])
         check_moved(host, specs, module.params["must_exist"])

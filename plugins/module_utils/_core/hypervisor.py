@@ -148,6 +148,8 @@ class Hypervisor:
         # VMs of other hosts and of this run by MAC address, and the part of a range that this host uses.
         self.mac_owners: dict[str, str] = {}
         self.mac_share = (0, 1)
+        # The option cluster_cpu of kvm_fleet.
+        self.cluster_cpu: dict[str, Any] = {}
         # Paths of the volumes that this run has created.
         self.created: set[str] = set()
         # Names of the pools that were refreshed in this run.

@@ -14,6 +14,7 @@ from ...module_utils._core.purge import REQUESTED_BY, check_purge
 from .. import _created
 from .._vm_pools import pool_vms
 from . import quotas, scheduling, waking
+from .cpus import cpu_notes, cpu_option
 from .lists import Lists
 from .macs import mac_usage
 from .origins import Origins, former_names
@@ -78,7 +79,7 @@ def plan_fleet(cluster: Cluster) -> Plan:
             raise
         # A host that power saving has left closed may have the room. The run plans again after its return.
         return waking.with_wake(cluster, [], Plan())
-    plan.notes += reasons
+    plan.notes += [*reasons, *cpu_notes(cluster)]
     macs = mac_usage({name: host.vms for name, host in cluster.hosts.items()}, listed)
     plan.notes += macs["collisions"]
     absent = {name: [{"name": vm, "options": {"state": "absent"}} for vm in vms] for name, vms in purged.items()}
@@ -100,12 +101,14 @@ def parts_of(cluster: Cluster, vms: Mapping[str, Sequence[Facts]], mac_owners: F
     members = sorted([*cluster.members, *cluster.off])
     # As text, because Ansible would convert each entry for each host. Modules accept JSON for a dictionary.
     owners, positions = json.dumps(mac_owners), {name: n for n, name in enumerate(members)}
+    cpu = json.dumps(cpu_option(cluster))
     return {
         name: {
             "vms": vms[name],
             "existing": [vm["name"] for vm in host.vms],
             "defaults": {"mac_range": host.settings["mac_range"], **({"apply": "restart"} if in_batches(host) else {})},
             "cluster_macs": {"owners": owners, "hosts": len(positions), "position": positions[name]},
+            "cluster_cpu": cpu,
             "other_hosts": json.dumps(cluster.other_images(name)) if len(cluster.members) > 1 else "",
         }
         for name, host in cluster.hosts.items()

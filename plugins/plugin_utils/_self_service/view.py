@@ -112,6 +112,7 @@ def fleet_arguments(cluster: Cluster, host: Host, vm: Facts, defaults: Facts | N
         "defaults": _without_checks(common),
         "must_exist": part["existing"],
         "cluster_macs": part["cluster_macs"],
+        "cluster_cpu": part["cluster_cpu"],
         "other_hosts": part["other_hosts"] or None,
         "trash_days": host.settings["trash_days"],
     }

@@ -10,6 +10,7 @@ vm_fleet_purge: false
 vm_fleet_purge_all: false
 vm_fleet_purge_limit: 50
 vm_fleet_mac_range: ""
+vm_fleet_cpu_model: ""
 vm_fleet_parallel: 4
 vm_fleet_affinity: []
 vm_fleet_quotas: []

@@ -103,6 +103,13 @@ argument_specs:
           - Inventory variable C(kvm_mac_range).
         type: str
         default: ''
+      vm_fleet_cpu_model:
+        description:
+          - CPU of new VMs that set none. V(baseline) is the best one that all hosts of the cluster have.
+          - Or the name of a model, such as V(EPYC-Rome). If empty, each VM gets the CPU of its host.
+          - Inventory variable C(kvm_cpu_model).
+        type: str
+        default: ''
       vm_fleet_parallel:
         description:
           - Number of VMs that are changed at the same time on each host.

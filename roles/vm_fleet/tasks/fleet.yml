@@ -8,6 +8,7 @@
     must_exist: "{{ __vm_fleet_part.existing }}"
     defaults: "{{ __vm_fleet_defaults }}"
     cluster_macs: "{{ __vm_fleet_part.cluster_macs }}"
+    cluster_cpu: "{{ __vm_fleet_part.cluster_cpu }}"
     parallel: "{{ vm_fleet_parallel }}"
     assume_present: "{{ vm_fleet_assume_present or vm_fleet_planned | default({}) }}"
     turn: "{{ omit if __vm_fleet_turn == 'all' else __vm_fleet_turn }}"

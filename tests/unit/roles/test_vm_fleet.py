@@ -26,6 +26,7 @@ ROLE_ONLY = {
     "vm_fleet_batch_size",
     "vm_fleet_hosts",
     "vm_fleet_mac_range",
+    "vm_fleet_cpu_model",
     "vm_fleet_policy",
     "vm_fleet_quotas",
     "vm_fleet_select",

@@ -15,6 +15,7 @@ from typing import Any
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.units import KIB
+from ..._libvirt.cpus import host_cpu
 from ..._libvirt.needs import needs_of
 from ..._libvirt.pool_types import DIRECTORIES, POOL_TYPES
 from ..._storage.usage.image_names import Mount, is_on_shared_mount, read_mounts, shared_name
@@ -62,7 +63,7 @@ class Offer:
         return f"{pool.findtext('available')}B" if kind and kind.reports_usage else None
 
     def of_host(self) -> dict[str, Any]:
-        """Return the entry of the host, without its name and its state."""
+        """Return the entry of the host, without its name and its state. `cpu` is for the baseline of its cluster."""
         connection = self._host.connection
         hardware, cells = hardware_facts(connection), parse_xml(connection.getCapabilities()).findall(".//cells/cell")
         networks = [*connection.listNetworks(), *(self._names("/sys/class/net/*/bridge", 1))]
@@ -71,6 +72,7 @@ class Offer:
             "memory": f"{hardware['memory']}B",
             "memory_available": None if available is None else f"{available}B",
             "cpus": hardware["cpus"],
+            "cpu": host_cpu(connection),
             "cpu_models": self._cpu_models(),
             "hugepages": _huge_pages(cells),
             "numa_nodes": [

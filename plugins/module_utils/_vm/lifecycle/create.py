@@ -85,8 +85,7 @@ def plan_creation(requested: VmSpec, spec: VmSpec, context: PlanContext) -> list
     list, it deletes these volumes, which no other VM has used, and starts again.
     """
     template = context.template(spec.template) if spec.template else None
-    platform = (spec.machine.get(name) or "" for name in ("arch", "machine"))
-    domain_xml = default_domain(spec.name, context.platform(spec.domain_type, *platform), spec.uuid)
+    domain_xml = _default_domain(spec, context)
     spec = with_macs(spec, spec.devices.get("nics", _DEFAULT_NICS), domain_xml, None, context)
     pool = spec.pool or (template.pool if template else DEFAULT_POOL)
     disks = [provision(spec, disk, template, pool, context) for disk in desired_disks(spec, template)]
@@ -126,6 +125,16 @@ def plan_creation(requested: VmSpec, spec: VmSpec, context: PlanContext) -> list
     filters = plan_traffic(spec.name, None, domain_xml, context)
     context.check_definition(spec.name, to_xml(domain_xml))
     return [*filters, *_creation_steps(spec.name, domain_xml, new_disks, _summary(domain_xml, template))]
+
+
+def _default_domain(spec: VmSpec, context: PlanContext) -> Any:
+    """Return the XML to which the options apply. It has the CPU of the cluster, unless the VM has its own mode."""
+    platform = context.platform(spec.domain_type, spec.machine.get("arch") or "", spec.machine.get("machine") or "")
+    domain_xml = default_domain(spec.name, platform, spec.uuid)
+    cpu = {} if "mode" in spec.machine.get("cpu", {}) else context.default_cpu(platform)
+    if cpu:
+        DesiredDomain(DomainProperties.normalize({"cpu": cpu}), {}).edit(domain_xml)
+    return domain_xml
 
 
 def _creation_steps(vm: str, domain_xml: Any, new_disks: Sequence[ProvisionedDisk], summary: str) -> list[Change]:

@@ -47,6 +47,7 @@ from ..._template.library.library import Template, expected_template, is_renamed
 from ..._xml.domain.default_domain import Platform, select_platform
 from ..._xml.domain.devices.interface import mac_of
 from ..._xml.xml import parse_xml, remove_element, to_xml
+from .cluster_cpu import cluster_cpu
 from .kept_volumes import Deletions
 from .monitor import has_inactive_images
 from .template_health import check_template
@@ -80,6 +81,14 @@ class PlanContext:
         """Return the platform for a new VM. `auto` selects KVM if libvirt lists it for the emulator."""
         capabilities = self._host.cached("capabilities", self._host.connection.getCapabilities)
         return select_platform(capabilities, domain_type, arch, machine)
+
+    def default_cpu(self, platform: Platform) -> Mapping[str, Any]:
+        """Return the CPU of the cluster for a new VM. It is empty without one, and for another platform than usual."""
+        option, usual = self._host.cluster_cpu, self.platform("auto")
+        if not option.get("model") or (platform.domain_type, platform.arch) != (usual.domain_type, usual.arch):
+            return {}
+        cpu: Mapping[str, Any] = self._host.cached("CPU of the cluster", lambda: cluster_cpu(self._host, option))
+        return cpu
 
     def memory(self) -> int:
         """Return the memory of the host in bytes (virNodeGetInfo)."""

@@ -237,6 +237,10 @@ def fleet_options() -> dict[str, Any]:
                 "hosts": {"type": "int", "default": 1},
             },
         },
+        "cluster_cpu": {
+            "type": "dict",
+            "options": {"model": {"type": "str"}, "hosts": {"type": "list", "elements": "dict"}},
+        },
         **assumed_option(),
         **deletion_options("other_hosts", "trash_days"),
     }

@@ -63,6 +63,7 @@ class FakePlanContext(PlanContext):
     free_space: int = 100 * GIB
     balloon_driver: bool = True
     host_memory: int = 64 * GIB
+    cpu: Mapping[str, Any] = field(default_factory=dict)
     version: int = 9_000_000
     in_maintenance: bool = False
     mac_owners: dict[str, str] = field(default_factory=dict)
@@ -79,6 +80,9 @@ class FakePlanContext(PlanContext):
         default = self.host_platform
         domain_type = default.domain_type if domain_type == "auto" else domain_type
         return Platform(domain_type, arch or default.arch, machine or default.machine)
+
+    def default_cpu(self, _platform):
+        return self.cpu
 
     def memory(self) -> int:
         return self.host_memory

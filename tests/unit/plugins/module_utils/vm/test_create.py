@@ -339,3 +339,19 @@ def test_requested_platform(params: dict[str, Any], arguments: tuple[str, str, s
 
     assert make_plan(None, Host(), **params).changes
     assert calls == [arguments]
+
+
+@pytest.mark.parametrize(
+    ("own", "mode", "model", "features"),
+    [
+        (None, "custom", "EPYC", {"svm": "disable", "ssbd": "require"}),
+        ({"features": {"ssbd": "disable"}}, "custom", "EPYC", {"svm": "disable", "ssbd": "disable"}),
+        ({"model": "Haswell"}, "custom", "Haswell", {}),
+        ({"mode": "host-passthrough"}, "host-passthrough", None, {}),
+    ],
+)
+def test_the_cpu_of_the_cluster_is_for_vms_without_their_own(own, mode, model, features):
+    context = FakePlanContext(cpu={"model": "EPYC", "features": {"svm": "disable", "ssbd": "require"}})
+    cpu = definitions(make_plan(None, context, cpu=own))[0].find("cpu")
+    assert (cpu.get("mode"), cpu.findtext("model")) == (mode, model)
+    assert {feature.get("name"): feature.get("policy") for feature in cpu.iter("feature")} == features

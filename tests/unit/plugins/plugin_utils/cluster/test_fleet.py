@@ -5,13 +5,15 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.fleet import check, plan_fleet
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.references import resolve
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.rollout import plan_rollout
 
-from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, settings_of, steps_of, vm
+from tests.unit.plugins.plugin_utils.cluster.pictures import OFFER, cluster, settings_of, steps_of, vm
 
 # Two names are numbers, because inventories can contain them without quotes.
 VMS = {
@@ -201,3 +203,10 @@ def test_temporary_vms_are_copies_of_the_first_restarted_vms():
 @pytest.mark.parametrize("size", ["-1", "half", "1.5"])
 def test_invalid_batch_size(size):
     assert [f"'{size}' is invalid" in problem for problem in check(settings_of("vm_fleet", batch_size=size))] == [True]
+
+
+def test_each_host_gets_the_different_cpus_for_the_baseline():
+    states = {name: {"placement": {**OFFER, "cpu": {"model": "EPYC"}}} for name in ("h1", "h2")}
+    plan = plan_fleet(fleet(listed("a"), ("h1", "h2"), states=states, cpu_model="baseline"))
+    assert json.loads(plan.parts["h2"]["cluster_cpu"]) == {"model": "baseline", "hosts": [{"model": "EPYC"}]}
+    assert "The CPU of h3 is unknown, and does not count for the baseline of new VMs." in plan.notes
