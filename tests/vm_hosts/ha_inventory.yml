@@ -16,7 +16,6 @@ kvm_hosts:
     ansible_python_interpreter: /usr/bin/python3
     ansible_ssh_common_args: -F /run/{{ lab_name }}-lab/ssh_config
     ansible_control_path_dir: /run/{{ lab_name }}-lab/ansible
-    kvm_allow_emulation: true
     kvm_pools:
       - {name: nas, type: netfs, source: {host: h1, dir: /export, format: nfs}, target: /srv/nas, shared: true}
     kvm_lock_pool: nas

@@ -96,7 +96,11 @@ def test_a_vm_runs_in_the_cluster(run_module: Modules) -> None:
     on("v1", f"echo {guest} | base64 -d > {BASE}; truncate -s 1M {BASE}")
     on("v1", f"qemu-img create -q -f qcow2 -b {BASE} -F raw {OVERLAY}")
     disk = {"path": OVERLAY, "format": "qcow2", "error_policy": "stop"}
-    assert_success(run_module("v1", "kvm_vm", name=VM, state="running", memory="16MiB", nics=[], disks=[disk]))
+    # The cluster will migrate it between v2 and v3, which has an older CPU.
+    cpu = {"model": "baseline", "hosts": [run_module(host, "kvm_host_info")["host"]["cpu"] for host in HOSTS[1:]]}
+    vm = {"name": VM, "state": "running", "memory": "16MiB", "nics": [], "disks": [disk]}
+    assert_success(run_module("v1", "kvm_fleet", vms=[vm], cluster_cpu=cpu))
+    assert "<domain type='kvm'" in on("v1", f"virsh dumpxml {VM}")
     assert_success(run_module("v1", "kvm_ha", vm=VM, state="running", monitor_interval=120, timeout=600))
     assert on("v1", QEMU)
 

@@ -28,7 +28,6 @@ VALUES = "cd /proc/sys/vm; cat nr_hugepages swappiness unprivileged_userfaultfd 
 VARIABLES = {
     **yaml.safe_load(examples("hosts.md")[1]),
     "kvm_host_profile": "minimal",
-    "kvm_allow_emulation": True,
     "kvm_ca_directory": "/var/lib/kvmops-lab/vm/v1/ca",
 }
 
@@ -48,7 +47,7 @@ def onboard(code: int = 0, *options: str, **variables: Any) -> Run:
 def test_preflight(run_module: Modules) -> None:
     kernel = {"hugepages": [{"size": "2MiB", "pages": 900}]}
     result = assert_success(run_module("v1", "kvm_host_check", kernel=kernel))
-    assert [problem["check"] for problem in result["problems"]] == ["virtualization", "kernel", "memory"]
+    assert [problem["check"] for problem in result["problems"]] == ["kernel", "memory"]
     assert "The clock is not synchronized" in " ".join(result["warnings"])
 
 

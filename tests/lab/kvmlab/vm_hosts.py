@@ -18,7 +18,7 @@ from kvmlab.cgroups import Group
 from kvmlab.errors import LabError
 from kvmlab.guests import SOURCES
 from kvmlab.keys import HOST_KEY
-from kvmlab.run import Log, run
+from kvmlab.run import Log
 from kvmlab.settings import MANAGEMENT, STORAGE, VM_HOSTS, Host, Lab
 from kvmlab.vm_hosts_machine import Machine
 
@@ -34,7 +34,8 @@ def up(count: int, log: Log) -> None:
     if not Path("/run/netns", lab.namespace).exists() or not lab.key.exists():
         raise LabError("The lab is not running. Start it with 'lab up'.")
     for number in range(1, count + 1):
-        _up(lab, number, vm_hosts_image.ensure(lab, Host(number, lab).release, log), log)
+        cpu = _machine(lab, VM_HOSTS[number - 1]).cpu
+        _up(lab, number, vm_hosts_image.ensure(lab, Host(number, lab).release, log, cpu), log)
 
 
 def _lab() -> Lab:
@@ -54,8 +55,7 @@ def _up(lab: Lab, number: int, image: vm_hosts_image.Image, log: Log) -> None:
     vm_hosts_machine.stop(machine)  # left by an interrupted "up"
     _clear(machine)
     machine.disks.mkdir(parents=True)
-    overlay = machine.disks / "root.qcow2"
-    run(["qemu-img", "create", "-q", "-f", "qcow2", "-F", "qcow2", "-b", image.root, overlay], f"create {overlay}")
+    vm_hosts_image.make_overlay(image.root, machine.disks / "root.qcow2")
     vm_hosts_image.make_spare_disks(machine.disks)
     vm_hosts_machine.make_taps(machine, BRIDGES)
     vm_hosts_machine.start(machine, image.loader, image.state, Group(lab, "vm").command_in_group)

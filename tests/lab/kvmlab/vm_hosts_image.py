@@ -20,7 +20,7 @@ from kvmlab.guests_disk import copy_file
 from kvmlab.guests_packages import install_tools
 from kvmlab.run import Log, run
 from kvmlab.settings import Lab
-from kvmlab.vm_hosts_machine import Machine
+from kvmlab.vm_hosts_machine import CPU, OLDER_HOST, Machine
 
 REVISION = 2  # increase it if a change of the code below changes the image
 ENABLED_UNITS = ("systemd-networkd", "libvirtd", "ssh")
@@ -73,8 +73,8 @@ def recipe(suite: str) -> str:
     return digest([SOURCES / "vm_hosts/packages", *files], parameters)[:16]
 
 
-def ensure(lab: Lab, release: str, log: Log) -> Image:
-    """Build the current image if it does not exist (3 minutes), and return it."""
+def ensure(lab: Lab, release: str, log: Log, cpu: str = CPU) -> Image:
+    """Build the current image for a CPU if it does not exist (3 minutes), and return it."""
     install_tools(TOOLS)
     store, suite = lab.store(release) / "vm_hosts", apt.suite(release)
     store.mkdir(parents=True, exist_ok=True)
@@ -83,7 +83,28 @@ def ensure(lab: Lab, release: str, log: Log) -> Image:
         if not image.folder.exists():
             _build(store, image.folder, suite, f"{lab.name}-vmbuild", log)
             _remove_outdated(store, image.folder)
-    return image
+        if cpu == CPU:
+            return image
+        older = Image(image.folder / cpu)
+        if not older.folder.exists():
+            log(f"booting a VM host with the CPU {cpu}, and saving its state (about 1 minute)")
+            _derive(image, older.folder, f"{lab.name}-vmbuild")
+    return older
+
+
+def _derive(base: Image, folder: Path, namespace: str) -> None:
+    """Boot an overlay of an image with the older CPU. A saved kernel cannot continue with another CPU."""
+    with tempfile.TemporaryDirectory(prefix=".building-host-", dir=base.folder.parent) as work, _namespace(namespace):
+        image, scratch = Image(Path(work, "done")), Path(work, "run")
+        image.folder.mkdir()
+        copy_file(base.loader, image.loader)
+        make_overlay(base.root, image.root)
+        _boot_and_save(Machine(OLDER_HOST, scratch, scratch, namespace), image)
+        os.replace(image.folder, folder)
+
+
+def make_overlay(base: Path, overlay: Path) -> None:
+    run(["qemu-img", "create", "-q", "-f", "qcow2", "-F", "qcow2", "-b", base, overlay], f"create {overlay}")
 
 
 def _remove_outdated(store: Path, current: Path) -> None:

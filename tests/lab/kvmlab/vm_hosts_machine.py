@@ -20,6 +20,11 @@ MEMORY_MIB = 2048
 # With several emulated CPUs, one can run a breakpoint that another has already removed while the kernel patches its
 # code ("Oops: int3"). They also use CPU time while they wait for locks of a CPU whose thread is not running.
 VCPUS = 1
+# QEMU emulates the virtualization of AMD, so the hosts have a working /dev/kvm. A model must not have 5-level paging
+# (la57), with which Linux 6.1.195 replaces the paths in /proc/self/mountinfo with "xxx". smap is slow under emulation.
+CPU, OLDER_CPU = "EPYC-Rome", "EPYC"
+OLDER_HOST = "v3"
+_FEATURES = "smap=off,check=off"
 NICS = ("mgmt", "stor", "sto2")
 
 
@@ -31,6 +36,10 @@ class Machine:
     run: Path
     disks: Path
     namespace: str
+
+    @property
+    def cpu(self) -> str:
+        return OLDER_CPU if self.name == OLDER_HOST else CPU
 
     @property
     def monitor(self) -> Path:
@@ -70,10 +79,7 @@ class Machine:
 def command_line(machine: Machine, loader: Path) -> list[str]:
     """Return the arguments of QEMU. A saved state can only be restored with the same hardware."""
     argv = ["-name", machine.name, "-machine", "q35", "-accel", "tcg,thread=single,tb-size=512"]
-    # QEMU can emulate SVM, but KVM is not tested with it. With 5-level paging (la57), Linux 6.1.195 replaces the paths
-    # in /proc/self/mountinfo with "xxx", so that systemd cannot mount file systems.
-    # The other features are slow under emulation.
-    argv += ["-cpu", "max,svm=off,la57=off,erms=off,smap=off,mpx=off,pku=off"]
+    argv += ["-cpu", f"{machine.cpu},{_FEATURES}"]
     argv += ["-smp", str(VCPUS), "-m", str(MEMORY_MIB), "-display", "none", "-nodefaults", "-rtc", "base=utc"]
     argv += ["-kernel", str(loader), "-device", "intel-iommu,intremap=off"]
     for disk in ("root", "a", "b"):
