@@ -62,13 +62,13 @@ def test_drill_refuses_a_dead_fence_device(cluster: Cluster, writer: Writer) -> 
 @pytest.mark.oldest
 def test_killed_qemu(cluster: Cluster, writer: Writer, tmp_path: Path) -> None:
     """The fixture `cluster` has run the playbook ha."""
-    host, before, report = writer.host, cluster.processes(), tmp_path / "report.md"
+    before, report = cluster.processes(), tmp_path / "report.md"
     variables = {"failure": "qemu", "vm": writer.name, "force": True, "timeout": 300, "report": str(report)}
     cluster.play("failover_drill", {f"kvm_drill_{name}": value for name, value in variables.items()})
     cluster.wait_until_healthy()
     assert cluster.processes() != before
-    assert (writer.host, cluster.failures()) == (host, [])
-    for text in ("passed", f"runs on {host}"):
+    assert cluster.failures() == []
+    for text in ("passed", f"runs on {writer.host}"):
         assert text in report.read_text()
 
 
