@@ -11,12 +11,12 @@ from tests.integration.support.job_templates import run_job_template
 from tests.integration.support.lab import run_lab
 
 
-def test_restart_and_crash_of_libvirtd_do_not_affect_vms(cluster: Cluster, writer: Writer) -> None:
+def test_restart_and_crash_of_libvirtd_do_not_affect_vms(cluster: Cluster, writer: Writer, tmp_path) -> None:
     before, host = cluster.processes(), writer.host
     cluster.shell(host, "systemctl restart libvirtd")
     answers = {"kvm_drill_failure": "libvirtd", "kvm_drill_host": host, "kvm_drill_force": "true"}
     daemon = cluster.shell(host, "pidof libvirtd")
-    job = run_job_template("failover_drill", answers, cluster.inventory)
+    job = run_job_template("failover_drill", answers, cluster.inventory, {"kvm_drill_report": f"{tmp_path}/report.md"})
     assert job.code == 0, job.output
     assert cluster.shell(host, "pidof libvirtd") != daemon
     cluster.shell(host, "systemctl stop 'libvirtd*.socket' libvirtd")
