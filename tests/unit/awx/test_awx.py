@@ -69,7 +69,7 @@ def set_up(
         CONTROLLER_VERIFY_SSL="false",
         SSL_CERT_FILE=os.devnull,
         ANSIBLE_CALLBACK_PLUGINS=str(SUPPORT / "callback"),
-        ANSIBLE_CALLBACKS_ENABLED="kvm_preload" if patch else "",
+        ANSIBLE_CALLBACKS_ENABLED="kvm_preload" if patch else "default",
         KVM_ARCHIVES=str(home / "archives"),
         PYTHONPATH=str(home),
         **variables,
