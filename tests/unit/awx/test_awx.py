@@ -23,7 +23,7 @@ from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declaratio
 from tests.integration.support.job_templates import JOB_TEMPLATES, survey_variables
 from tests.unit.awx.fake_awx import FakeAwx
 from tools.bootstrap import OLDEST_VENV
-from tools.link import ROOT
+from tools.link import ROOT, link_collection
 from tools.pages import commands
 
 PAGE = (ROOT / "docs" / "awx.md").read_text()
@@ -32,8 +32,16 @@ SUPPORT = ROOT / "tests" / "integration" / "support"
 KEY = "text instead of a private key\n"
 # Two clusters without desktop pools.
 HOSTS = {
-    "h1": {"kvm_vms": [{"name": "web"}, {"name": "db"}], "kvm_templates": [{"name": "debian"}]},
+    "h1": {"kvm_vms": [{"name": "web"}, {"name": "db", "state": "stopped"}], "kvm_templates": [{"name": "debian"}]},
     "h2": {"kvm_vms": [{"name": "mail"}], "kvm_templates": [{"name": "debian"}]},
+}
+NEWEST, OLDEST = Path(sys.executable).parent, OLDEST_VENV / "bin"
+GUEST = "<domain type='test'><name>{}</name><title>{}</title><memory>1024</memory><os><type>hvm</type></os></domain>"
+# Values that awx_setup must leave as a sync has stored them.
+STORED = {
+    "text": "{{ missing }} \N{PENGUIN}",
+    "raw": {"__ansible_unsafe": "{{ 1 }}"},
+    "secret": {"__ansible_vault": "1"},
 }
 
 
@@ -86,9 +94,21 @@ def awx() -> Iterator[FakeAwx]:
 
 @pytest.fixture
 def home(tmp_path: Path) -> Path:
-    """Directory with an SSH key, and an inventory with the variables of the documentation."""
+    """Directory with an SSH key, and with the files of a job in `runner`: the inventory and the collection."""
+    inventory = tmp_path / "runner" / "project" / "inventory"
+    (inventory / "group_vars").mkdir(parents=True)
+    (tmp_path / "INVENTORY").symlink_to(inventory)
+    (tmp_path / "runner" / "requirements_collections").symlink_to(link_collection())
     variables = yaml.safe_load(PAGE.split("```yaml\n")[1].partition("```")[0])
-    (tmp_path / "INVENTORY").write_text(yaml.safe_dump({"all": {"vars": variables}, "kvm_hosts": {"hosts": HOSTS}}))
+    (inventory / "group_vars" / "all.yml").write_text(yaml.safe_dump(variables | dict.fromkeys(STORED, "")))
+    (inventory / "hosts.yml").write_text(
+        yaml.safe_dump({"all": {"vars": {"inline": 1}}, "kvm_hosts": {"hosts": HOSTS}})
+    )
+    guests = "".join(GUEST.format(name, "{{ 6 * 7 }}") for name in ("web", "{{6+36}}"))
+    (tmp_path / "node.xml").write_text(f"<node>{guests}</node>")
+    plugin = {"plugin": "kvmops.datacenter.kvm", "hypervisors": [{"name": "h1", "uri": f"test://{tmp_path}/node.xml"}]}
+    groups = {"keyed_groups": [{"key": "kvm_title", "parent_group": "{{ kvm_state }}"}]}
+    (inventory / "vms.kvm.yml").write_text(yaml.safe_dump(plugin | groups))
     (tmp_path / ".ssh").mkdir()
     (tmp_path / ".ssh" / "id_awx").write_text(KEY)
     return tmp_path
