@@ -27,7 +27,7 @@ description:
     variable C(kvm_unreachable) contains the names of these hypervisors.
   - If the name of a VM is already the name of a group or another host, the VM is added as C(name@hypervisor), and the
     plugin shows a warning. Inventory sources with other hosts must therefore be loaded before this one. Characters with
-    a meaning in host patterns, such as C(*), are replaced by C(_).
+    a meaning in host patterns or templates, such as C(*) and braces, are replaced by C(_).
   - VMs that are still being created or deleted are skipped.
 extends_documentation_fragment:
   - ansible.builtin.constructed
@@ -185,7 +185,7 @@ from ansible.errors import AnsibleError, AnsibleParserError
 from ansible.inventory.data import InventoryData
 from ansible.inventory.helpers import get_group_vars, sort_groups
 from ansible.module_utils.parsing.convert_bool import boolean
-from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable
+from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable, to_safe_group_name
 from ansible.utils.unsafe_proxy import wrap_var
 from ansible.utils.vars import combine_vars
 from ansible.vars.plugins import get_vars_from_inventory_sources
@@ -245,6 +245,11 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             self._populate(targets, self._read(targets, self.get_cache_key(path), cache))
         except KvmError as error:
             raise AnsibleParserError(str(error)) from error
+
+    @staticmethod
+    def _sanitize_group_name(name: str) -> str:
+        """Return a name of letters, digits, and underscores, without the mark as unsafe that AWX cannot import."""
+        return "".join(to_safe_group_name(name))
 
     def _targets(self, path: str) -> list[Target]:
         listed = parse_targets(self.get_option("hypervisors"), self.get_option("uri_template"))
@@ -376,7 +381,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         return {target.name: jump_arguments(target, self.get_option("jump_ssh_args")) for target in targets}
 
     def _add(self, guest: Guest, variables: dict[str, Any]) -> None:
-        self.inventory.add_host(wrap_var(guest.name))
+        # AWX cannot import a name that is marked as unsafe. unique_names() has removed the delimiters of Jinja.
+        self.inventory.add_host(guest.name)
         for name, value in variables.items():
             # Values from hypervisors and guests must never be evaluated as templates.
             self.inventory.set_variable(guest.name, name, wrap_var(value))

@@ -187,6 +187,17 @@ def assert_workflow_and_schedules(awx: FakeAwx) -> None:
     assert scheduled == {"kvm site": ("check", True), "kvm assign": ("run", False)}
 
 
+@pytest.mark.parametrize("programs", [OLDEST, NEWEST], ids=["oldest", "newest"])
+def test_jobs_get_the_guests_and_do_not_template_their_text(awx: FakeAwx, home: Path, programs: Path) -> None:
+    (home / "runner" / ".ansible").mkdir()
+    (home / "runner" / "requirements_collections").rename(home / "runner" / ".ansible" / "collections")
+    awx.add_inventory()
+    awx.sync(home / "runner", programs)
+    message = "msg='{{ inventory_hostname }} {{ kvm_name }} {{ kvm_title }}'"
+    output = awx.job(home / "runner", programs, "kvm_guests", "-m", "debug", "-a", message).stdout
+    assert sorted(re.findall(r'"msg": "(.*)"', output)) == ["__6+36__ {{6+36}} {{ 6 * 7 }}", "web web {{ 6 * 7 }}"]
+
+
 def test_execution_environment_has_the_packages_of_a_control_node(tmp_path: Path) -> None:
     shutil.copy(ROOT / "docs" / "examples" / "execution-environment.yml", tmp_path)
     (tmp_path / "known_hosts").touch()
