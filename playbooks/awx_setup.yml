@@ -95,6 +95,12 @@
         source: scm
         source_project: "{{ __awx_name }}"
         source_path: "{{ kvm_awx_inventory_path | default('inventory') }}"
+        source_vars:
+          # AWX only sets ANSIBLE_COLLECTIONS_PATHS for a sync, which ansible-core 2.19 and newer ignore.
+          ANSIBLE_COLLECTIONS_PATH: >-
+            /runner/requirements_collections:~/.ansible/collections:/usr/share/ansible/collections:/usr/share/automation-controller/collections
+          # Otherwise, a sync that cannot read a file succeeds, and deletes the hosts or guests of that file.
+          ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED: "true"
         credential: "{{ __awx_name }} inventory"
         execution_environment: "{{ __awx_name }}"
         overwrite: true

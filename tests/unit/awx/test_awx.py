@@ -146,6 +146,7 @@ def test_setup_creates_all_objects(awx: FakeAwx, home: Path) -> None:
     assert_choices(awx)
     assert_inventory_source(awx)
     assert_workflow_and_schedules(awx)
+    assert_sync(awx, home)
 
 
 def assert_job_templates(awx: FakeAwx) -> None:
@@ -185,6 +186,13 @@ def assert_workflow_and_schedules(awx: FakeAwx) -> None:
     assert links == [("kvm provision", "kvm wait"), ("kvm wait", "kvm configure")]
     scheduled = {jobs[obj["id"]]: (obj.get("job_type", "run"), obj.get("enabled", True)) for obj in schedules}
     assert scheduled == {"kvm site": ("check", True), "kvm assign": ("run", False)}
+
+
+def assert_sync(awx: FakeAwx, home: Path) -> None:
+    process = awx.sync(home / "runner", NEWEST)
+    assert "web" in awx.imported.get("kvm_guests", {}).get("hosts", ()), process.stderr
+    (home / "runner" / "requirements_collections").unlink()
+    assert awx.sync(home / "runner", NEWEST).returncode != 0
 
 
 @pytest.mark.parametrize("programs", [OLDEST, NEWEST], ids=["oldest", "newest"])
