@@ -82,10 +82,23 @@
         # Otherwise, AWX only accepts files of the project as playbooks, and no playbooks of collections.
         allow_override: true
 
+    - name: Compare the variables of the group all with those in AWX
+      kvmops.datacenter._awx_variables:
+        inventories: "{{ query('awx.awx.controller_api', 'inventories', query_params={'name': __awx_name, 'organization__name': __awx_organization}) }}"
+      register: __awx_variables
+      no_log: true
+
+    - name: Name the variables that only AWX has
+      ansible.builtin.debug:
+        msg: "{{ __awx_variables.removed | join(', ') }}: not set for the group all of the inventory, and therefore removed from AWX."
+      when: __awx_variables.removed | length > 0
+
     - name: Create the inventory
       awx.awx.inventory:
         name: "{{ __awx_name }}"
         organization: "{{ __awx_organization }}"
+        variables: "{{ __awx_variables.json | string }}"
+      no_log: true
 
     - name: Create the inventory source
       awx.awx.inventory_source:

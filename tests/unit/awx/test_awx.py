@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shutil
@@ -138,6 +139,7 @@ def test_setup_requires_the_key(home: Path) -> None:
 def test_setup_creates_all_objects(awx: FakeAwx, home: Path) -> None:
     """Runs are slow, so this one also covers the API of Automation Platform and the oldest ansible-core."""
     awx.prefix = "/api/controller/"
+    awx.add_inventory(json.dumps({**STORED, "inline": 1, "kvm_purge": True, "ansible_python_interpreter": "python2"}))
     prefix = dict([EXPORT.removeprefix("export ").split("=")])
     # The collection awx.awx is not in the environment of the oldest ansible-core.
     collections = os.pathsep.join([os.environ["ANSIBLE_COLLECTIONS_PATH"], sysconfig.get_path("purelib")])
@@ -146,6 +148,7 @@ def test_setup_creates_all_objects(awx: FakeAwx, home: Path) -> None:
     assert_choices(awx)
     assert_inventory_source(awx)
     assert_workflow_and_schedules(awx)
+    assert_removed_variables(awx)
     assert_sync(awx, home)
 
 
@@ -186,6 +189,13 @@ def assert_workflow_and_schedules(awx: FakeAwx) -> None:
     assert links == [("kvm provision", "kvm wait"), ("kvm wait", "kvm configure")]
     scheduled = {jobs[obj["id"]]: (obj.get("job_type", "run"), obj.get("enabled", True)) for obj in schedules}
     assert scheduled == {"kvm site": ("check", True), "kvm assign": ("run", False)}
+
+
+def assert_removed_variables(awx: FakeAwx) -> None:
+    (inventory,) = awx.find("inventories")
+    variables = json.loads(inventory["variables"])
+    assert not {"kvm_purge", "ansible_python_interpreter"} & set(variables)
+    assert {name: variables[name] for name in (*STORED, "inline")} == {**STORED, "inline": 1}
 
 
 def assert_sync(awx: FakeAwx, home: Path) -> None:
