@@ -12,6 +12,16 @@ from ansible.inventory.host import Host
 from ansible.module_utils.common.yaml import yaml_load
 from ansible.plugins.action import ActionBase
 
+# AWX sets ANSIBLE_HOST_KEY_CHECKING to false, and only variables override that. The user's inventory overrides these.
+_DEFAULTS = {
+    # The image cannot have the keys of new guests, so these keep the setting of AWX.
+    "ansible_host_key_checking": (
+        "{{ 'kvm_guests' not in group_names or lookup('ansible.builtin.config', 'HOST_KEY_CHECKING') }}"
+    ),
+    # Jobs have a terminal, on which ssh would wait forever for the confirmation of an unknown key.
+    "ansible_ssh_extra_args": "-o StrictHostKeyChecking=yes",
+}
+
 
 class ActionModule(ActionBase):
     _requires_connection = False
@@ -23,7 +33,7 @@ class ActionModule(ActionBase):
         stored = _parse(inventories[0]["variables"]) if inventories else {}
         # Unlike localhost, a host outside the inventory has no variables of its own.
         current = self._task.get_variable_manager().get_vars(host=Host("host.invalid"))
-        variables = {name: value for name, value in stored.items() if name in current}
+        variables = _DEFAULTS | {name: value for name, value in stored.items() if name in current}
         return {"changed": False, "json": json.dumps(variables), "removed": sorted(set(stored) - set(variables))}
 
 

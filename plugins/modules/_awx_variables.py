@@ -11,7 +11,7 @@ author:
   - KVM Ops (@kvmops)
 description:
   - Only the roles and playbooks of this collection use this. It can change in any release.
-  - Removes the variables that the group C(all) no longer has.
+  - Removes the variables that the group C(all) no longer has, and adds those with which jobs check host keys.
 options:
   inventories:
     description: The inventory as the API of AWX returns it, or an empty list.

@@ -150,6 +150,7 @@ def test_setup_creates_all_objects(awx: FakeAwx, home: Path) -> None:
     assert_workflow_and_schedules(awx)
     assert_removed_variables(awx)
     assert_sync(awx, home)
+    assert_host_keys(awx, home)
 
 
 def assert_job_templates(awx: FakeAwx) -> None:
@@ -203,6 +204,16 @@ def assert_sync(awx: FakeAwx, home: Path) -> None:
     assert "web" in awx.imported.get("kvm_guests", {}).get("hosts", ()), process.stderr
     (home / "runner" / "requirements_collections").unlink()
     assert awx.sync(home / "runner", NEWEST).returncode != 0
+
+
+def assert_host_keys(awx: FakeAwx, home: Path) -> None:
+    """A script stands for ssh, which uses the first value of an option, and whose default is to ask."""
+    ssh = home / "ssh"
+    ssh.write_text('#!/bin/sh\necho "$*" >> "$0.log"\nexit 255\n')
+    ssh.chmod(0o700)
+    awx.job(home / "runner", NEWEST, "h1,web", "-m", "raw", "-a", "true", "-e", f"ansible_ssh_executable={ssh}")
+    calls = re.findall(r"StrictHostKeyChecking=(\w+).* (h1|address-unknown)", (home / "ssh.log").read_text())
+    assert sorted(calls) == [("no", "address-unknown"), ("yes", "h1")]
 
 
 @pytest.mark.parametrize("programs", [OLDEST, NEWEST], ids=["oldest", "newest"])
