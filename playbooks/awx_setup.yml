@@ -28,7 +28,7 @@
 
     - name: Read the choices of the surveys from the inventory
       ansible.builtin.set_fact:
-        __awx_choices: "{{ __awx_choices | default({}) | combine({item: __awx_entries | map(attribute='name') | sort | unique(true)}) }}"
+        __awx_choices: "{{ __awx_choices | default({}) | combine({item: __awx_entries | kvmops.datacenter._awx_choices(item)}) }}"
       vars:
         __awx_entries: "{{ groups.kvm_hosts | map('extract', hostvars) | selectattr(item, 'defined') | map(attribute=item) | flatten }}"
       loop: [kvm_vm_pools, kvm_templates, kvm_vms]

@@ -34,7 +34,7 @@ KEY = "text instead of a private key\n"
 # Two clusters without desktop pools.
 HOSTS = {
     "h1": {"kvm_vms": [{"name": "web"}, {"name": "db", "state": "stopped"}], "kvm_templates": [{"name": "debian"}]},
-    "h2": {"kvm_vms": [{"name": "mail"}], "kvm_templates": [{"name": "debian"}]},
+    "h2": {"kvm_vms": [{"name": "mail"}, {"name": "old", "state": "absent"}], "kvm_templates": [{"name": "debian"}]},
 }
 NEWEST, OLDEST = Path(sys.executable).parent, OLDEST_VENV / "bin"
 GUEST = "<domain type='test'><name>{}</name><title>{}</title><memory>1024</memory><os><type>hvm</type></os></domain>"
