@@ -150,10 +150,6 @@
             {{ spec }}
       loop: "{{ __awx_job_templates | list }}"
 
-    - name: Give the levels of kvm_access to teams and users
-      ansible.builtin.include_tasks: tasks/awx/access.yml
-      when: groups.kvm_hosts | map('extract', hostvars) | selectattr('kvm_access', 'defined') | list | length > 0
-
     - name: Create the workflow
       awx.awx.workflow_job_template:
         name: "{{ __awx_name }} deploy"
@@ -168,6 +164,10 @@
             related: { success_nodes: [identifier: configure] }
           - identifier: configure
             unified_job_template: { name: "{{ __awx_name }} configure", type: job_template }
+
+    - name: Give the levels of kvm_access to teams and users
+      ansible.builtin.include_tasks: tasks/awx/access.yml
+      when: groups.kvm_hosts | map('extract', hostvars) | selectattr('kvm_access', 'defined') | list | length > 0
 
     - name: Create the schedules
       awx.awx.schedule:

@@ -35,7 +35,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _value:
-  description: The teams with their users and job templates.
+  description: The teams with their users, job templates, and workflows.
   type: list
 """
 

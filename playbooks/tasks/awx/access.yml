@@ -88,11 +88,12 @@
   loop_control:
     label: "{{ item.name }}"
 
-- name: Let the teams run their job templates
+- name: Let the teams run their job templates and workflows
   awx.awx.role:
     role: execute
     team: "{{ item.name }}"
     job_templates: "{{ item.templates }}"
+    workflows: "{{ item.workflows }}"
     lookup_organization: "{{ __awx_organization }}"
   loop: "{{ __awx_teams | selectattr('templates') | list }}"
   loop_control:

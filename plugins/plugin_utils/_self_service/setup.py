@@ -56,7 +56,10 @@ def _hex(character: str) -> str:
 
 
 def awx_teams(lists: Sequence[Any], prefix: str, playbooks: Sequence[str]) -> list[dict[str, Any]]:
-    """Return a team for the named `users` of each level, and one for each of its groups, with their `templates`."""
+    """Return a team for the named `users` of each level, and one for each of its groups.
+
+    Each team may launch its `templates` and `workflows`.
+    """
     teams: dict[str, dict[str, Any]] = {}
     for grant in _all_grants(lists):
         own = [name for name in playbooks if name != "self_service"] if grant.level == "admin" else ()
@@ -65,6 +68,7 @@ def awx_teams(lists: Sequence[Any], prefix: str, playbooks: Sequence[str]) -> li
         for group in [*([""] if grant.users else []), *grant.groups]:
             name = f"{prefix} {grant.level}{f': {group}' if group else ''}"
             team = teams.setdefault(name, {"name": name, "level": grant.level, "group": group, "templates": templates})
+            team["workflows"] = [f"{prefix} deploy"] if grant.level == "admin" else []
             team["users"] = [] if group else sorted({*team.get("users", ()), *grant.users})
     return list(teams.values())
 
