@@ -11,6 +11,7 @@
     __awx_organization: "{{ kvm_awx_organization | default('Default') }}"
     # Identifies the teams and job templates that follow the grants.
     __awx_managed: Follows kvm_access of {{ __awx_name }} in {{ __awx_organization }}.
+    __awx_templates_exist: "{{ not ansible_check_mode or __awx_templates.results | rejectattr('id', 'defined') | list | length == 0 }}"
   tasks:
     - name: Check the control node
       kvmops.datacenter._begin:
@@ -38,6 +39,7 @@
         name: "{{ __awx_name }}"
         organization: "{{ __awx_organization }}"
         image: "{{ kvm_awx_image }}"
+      register: __awx_environment
 
     # AWX does not pass machine credentials to inventory plugins.
     - name: Create the credential type for the inventory plugin
@@ -53,6 +55,7 @@
             template: "{{ '{{ ssh_key_data }}' }}"
           env:
             KVM_INVENTORY_KEY_FILE: "{{ '{{ tower.filename }}' }}"
+      register: __awx_credential_type
 
     - name: Create the credentials
       awx.awx.credential:
@@ -69,6 +72,8 @@
       loop:
         - { name: machine, type: Machine }
         - { name: inventory, type: KVM inventory }
+      when: not ansible_check_mode or __awx_credential_type.id is defined
+      register: __awx_credentials
       no_log: true
 
     - name: Create the project
@@ -81,6 +86,7 @@
         credential: "{{ kvm_awx_project_credential | default(omit) }}"
         # Otherwise, AWX only accepts files of the project as playbooks, and no playbooks of collections.
         allow_override: true
+      register: __awx_project
 
     - name: Compare the variables of the group all with those in AWX
       kvmops.datacenter._awx_variables:
@@ -97,8 +103,24 @@
       awx.awx.inventory:
         name: "{{ __awx_name }}"
         organization: "{{ __awx_organization }}"
+        # Otherwise, check mode always reports a change.
+        kind: ""
         variables: "{{ __awx_variables.json | string }}"
+      register: __awx_inventory
       no_log: true
+
+    # The modules fail if an object that they refer to does not exist. Check mode returns no ID for an object that it would create.
+    - name: End check mode if the other objects cannot be compared
+      when:
+        - ansible_check_mode
+        - ([__awx_environment, __awx_project, __awx_inventory] + __awx_credentials.results) | rejectattr('id', 'defined') | list | length > 0
+      block:
+        - name: Explain the end
+          ansible.builtin.debug:
+            msg: Check mode ends here, because the job templates and all further objects need objects that do not exist yet.
+
+        - name: End the play
+          ansible.builtin.meta: end_play
 
     - name: Create the inventory source
       awx.awx.inventory_source:
@@ -149,6 +171,7 @@
             {%- endfor -%}
             {{ spec }}
       loop: "{{ __awx_job_templates | list }}"
+      register: __awx_templates
 
     - name: Create the workflow
       awx.awx.workflow_job_template:
@@ -164,6 +187,8 @@
             related: { success_nodes: [identifier: configure] }
           - identifier: configure
             unified_job_template: { name: "{{ __awx_name }} configure", type: job_template }
+      when: __awx_templates_exist
+      register: __awx_workflow
 
     - name: Give the levels of kvm_access to teams and users
       ansible.builtin.include_tasks: tasks/awx/access.yml
@@ -180,3 +205,4 @@
       loop: "{{ __awx_schedules }}"
       loop_control:
         label: "{{ item.name }}"
+      when: __awx_templates_exist

@@ -53,6 +53,7 @@ def test_teams_follow_the_grants(awx: FakeAwx, home: Path) -> None:
     assert awx.holders(workflow, "execute", "teams") == []
 
     grants = [{"level": "user", "users": ["ann"]}, {"level": "admin", "users": ["root"]}]
+    assert runners(*grants, options="--check")[0] == found
     admin = {"kvm network": ["kvm admin"], "kvm create or change a VM": ["kvm admin"], "kvm my VMs: root": ["root"]}
     assert runners(*grants)[0] == {**common, **admin, "kvm use a VM": ["kvm user", "kvm admin"]}
     assert [team["name"] for team in awx.holders(workflow, "execute", "teams")] == ["kvm admin"]

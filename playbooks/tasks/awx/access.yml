@@ -49,6 +49,8 @@
     lookup_organization: "{{ __awx_organization }}"
     state: "{{ item.state }}"
   loop: "{{ __awx_access.members }}"
+  # In check mode, new teams and job templates do not exist, and the module would fail.
+  when: not ansible_check_mode or item.team in __awx_members
 
 - name: Delete the job templates of users without a grant
   awx.awx.job_template:
@@ -87,6 +89,7 @@
   loop: "{{ __awx_access.templates }}"
   loop_control:
     label: "{{ item.name }}"
+  register: __awx_requests
 
 - name: Let the teams run their job templates and workflows
   awx.awx.role:
@@ -98,6 +101,9 @@
   loop: "{{ __awx_teams | selectattr('templates') | list }}"
   loop_control:
     label: "{{ item.name }}"
+  when: >-
+    not ansible_check_mode
+    or (item.name in __awx_members and ([__awx_workflow] + __awx_requests.results) | rejectattr('id', 'defined') | list | length == 0)
 
 - name: Let each user run a job template that no other user can read
   awx.awx.role:
@@ -108,6 +114,7 @@
   loop: "{{ __awx_access.templates | selectattr('user') | list }}"
   loop_control:
     label: "{{ item.user }}"
+  when: not ansible_check_mode or item.name in __awx_own_templates
 
 - name: Name the users whom AWX does not know
   ansible.builtin.debug:
