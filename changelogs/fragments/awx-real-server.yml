@@ -10,7 +10,7 @@ breaking_changes:
   - >-
     AWX - after ``awx_setup``, a sync fails if it cannot read a file in the directory of the inventory. It used to succeed without the
     hosts or guests of that file.
-  - kvm inventory plugin - braces in the inventory name of a guest are replaced by ``_``. ``kvm_name`` keeps the name of the VM.
+  - kvm inventory plugin - a brace that would open a template in the inventory name of a guest is replaced by ``_``. ``kvm_name`` keeps the name of the VM.
 bugfixes:
   - AWX - with ansible-core 2.19 and newer, the sync finds a collection from ``collections/requirements.yml``, and no longer drops all guests.
   - kvm inventory plugin - with ansible-core 2.18, AWX can import the names of guests.

@@ -27,7 +27,7 @@ description:
     variable C(kvm_unreachable) contains the names of these hypervisors.
   - If the name of a VM is already the name of a group or another host, the VM is added as C(name@hypervisor), and the
     plugin shows a warning. Inventory sources with other hosts must therefore be loaded before this one. Characters with
-    a meaning in host patterns or templates, such as C(*) and braces, are replaced by C(_).
+    a meaning in host patterns, such as C(*), and braces that would open a template are replaced by C(_).
   - VMs that are still being created or deleted are skipped.
 extends_documentation_fragment:
   - ansible.builtin.constructed

@@ -25,8 +25,8 @@ class Guest:
 
 
 # Ansible parses each name in a list of hosts as a pattern, for example in `hosts: "{{ groups.kvm_guests }}"`.
-# A name cannot stay marked as unsafe in AWX, so it must not have the braces of a template either.
-_PATTERN = re.compile(r"[,:*?\[\]\\{}]|^[!&~@]")
+# A name cannot stay marked as unsafe in AWX, so it must not open a template either.
+_PATTERN = re.compile(r"[,:*?\[\]\\]|^[!&~@]|\{(?=[{%#])")
 
 
 def unique_names(guests: Iterable[Guest], reserved: Collection[str]) -> tuple[list[Guest], list[str]]:
@@ -34,7 +34,7 @@ def unique_names(guests: Iterable[Guest], reserved: Collection[str]) -> tuple[li
 
     If several VMs have the same name, the running one keeps it, or the one on the first hypervisor. A VM that is being
     migrated therefore keeps its name while it exists on both hosts. All others, and VMs with a `reserved` name, are
-    renamed to name@host. Braces, unprintable characters, and those with a meaning in host patterns are replaced.
+    renamed to name@host. Characters that are not printable, open a template, or belong to host patterns are replaced.
     """
     owners: dict[str, str] = dict.fromkeys(reserved, "a group or another host")
     renamed, warnings = [], []

@@ -224,7 +224,7 @@ def test_jobs_get_the_guests_and_do_not_template_their_text(awx: FakeAwx, home: 
     awx.sync(home / "runner", programs)
     message = "msg='{{ inventory_hostname }} {{ kvm_name }} {{ kvm_title }}'"
     output = awx.job(home / "runner", programs, "kvm_guests", "-m", "debug", "-a", message).stdout
-    assert sorted(re.findall(r'"msg": "(.*)"', output)) == ["__6+36__ {{6+36}} {{ 6 * 7 }}", "web web {{ 6 * 7 }}"]
+    assert sorted(re.findall(r'"msg": "(.*)"', output)) == ["_{6+36}} {{6+36}} {{ 6 * 7 }}", "web web {{ 6 * 7 }}"]
 
 
 def test_execution_environment_has_the_packages_of_a_control_node(tmp_path: Path) -> None:

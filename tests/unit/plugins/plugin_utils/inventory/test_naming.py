@@ -37,7 +37,8 @@ CASES = {
         dict.fromkeys(["a_b", "_", "_c", "h_1_3_"], "h1"),
         4,
     ),
-    "delimiters of Jinja": ({"h1": [vm("{{a}}"), vm("{%b%}")]}, {"__a__": "h1", "_%b%_": "h1"}, 2),
+    "delimiters of Jinja": ({"h1": [vm("{{{a}}"), vm("{%b%}")]}, {"__{a}}": "h1", "_%b%}": "h1"}, 2),
+    "other braces": ({"h1": [vm("{a}")]}, {"{a}": "h1"}, 0),
     "control characters": ({"h1": [vm("a\x9b2Jb")]}, {"a_x9b2Jb": "h1"}, 1),
     "name that another guest would get": (
         {"h1": [vm("a"), vm("a@h2")], "h2": [vm("a")]},
