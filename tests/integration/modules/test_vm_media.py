@@ -33,7 +33,7 @@ def url(lab: Lab) -> Iterator[str]:
     lab.exec(SERVER, "sh", "-c", f"systemctl stop {UNIT}; rm -r {PATH}", check=False)
 
 
-def wait_for_output(vm: Vm, log: str, text: str, seconds: float = 60) -> bool:
+def wait_for_output(vm: Vm, log: str, text: str, seconds: float = 300) -> bool:
     """Return whether the serial output of a VM contains a text within `seconds`."""
     deadline = time.monotonic() + seconds
     while text not in vm.lab.exec(vm.host, "cat", log, check=False):
@@ -46,7 +46,7 @@ def wait_for_output(vm: Vm, log: str, text: str, seconds: float = 60) -> bool:
 def test_boot_from_web_server(vm: Vm, url: str) -> None:
     log = f"/var/lib/libvirt/images/{vm.name}-serial.log"
     serial = {"serials": [{"type": "file", "path": log}]}
-    drive = {"url": f"{url}/boot.iso", "timeout": 20, "readahead": "64KiB"}
+    drive = {"url": f"{url}/distant.iso", "timeout": 20, "readahead": "64KiB"}
     result = vm.ensure_idempotent(
         **BARE, **serial, disks=[{"size": "1MiB"}], cdroms=[drive], state="paused", boot={"order": ["hd", "cdrom"]}
     )

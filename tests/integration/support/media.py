@@ -57,6 +57,7 @@ with open("disk.raw", "wb") as disk:
 """
 
 # HTTP server with range requests for one file. For /stall it never responds, for /slow it only sends the headers.
+# Guests boot from /distant: QEMU 10.0 can miss the end of a response that arrives at once, and the read then hangs.
 _SERVE = """
 import re, sys, time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -91,6 +92,8 @@ class Server(BaseHTTPRequestHandler):
         part = self.part()
         if self.path.startswith("/slow"):
             time.sleep(600)
+        if self.path.startswith("/distant"):
+            time.sleep(0.5)
         self.wfile.write(part)
 
 
