@@ -289,7 +289,7 @@ def test_each_flipped_byte_is_found(saved):
     paths = saved.sh("find", saved.target, "-type", "f", "-mindepth", "3").split()
     names = {"SHA256SUMS", "manifest.json", "domain.xml", "vda.qcow2", "seed.iso", "uefi-variables", "tpm2-00.permall"}
     assert ({path.rpartition("/")[2] for path in paths}, len(paths)) == (names, 2 * len(names))
-    saved.sh("sh", "-ec", f"for backup in {saved.target}/*/*; do cd $backup; sha256sum -c SHA256SUMS; done")
+    saved.sh("sh", "-ec", f"for backup in {saved.target}/*/*/; do cd $backup; sha256sum -c SHA256SUMS; done")
     for path, offset in ((path, offset) for path in paths for offset in (0, 333, -1)):
         saved.flip(path, offset)
         assert path.split("/")[-2] in saved.error(state="verified", check=True)
