@@ -14,8 +14,9 @@ from tests.integration.support.backups import saved, shared
 from tests.integration.support.fixtures import TEMPLATE, assert_success
 from tests.integration.support.guests import run_in_guest
 from tests.integration.support.marks import marked
+from tests.integration.support.uncached import uncached
 
-__all__ = ["marked", "saved", "shared"]
+__all__ = ["marked", "saved", "shared", "uncached"]
 
 
 def migrate(vm, destination="h2"):
@@ -129,6 +130,7 @@ def test_operations_after_a_crash(saved):
     assert saved.reasons() == ["its size has changed"] * 2
 
 
+@pytest.mark.usefixtures("uncached")
 def test_migration_on_shared_storage_keeps_the_chain(shared):
     shared.create()
     shared.write(1)
@@ -186,6 +188,7 @@ def fail_over(vm):
     return other
 
 
+@pytest.mark.usefixtures("uncached")
 def test_guest_that_writes_all_the_time(shared):
     shared.ensure(
         template=TEMPLATE, clone="full", pool=shared.pool, nics=[], state="running", wait_for="agent", timeout=900

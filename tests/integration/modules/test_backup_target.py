@@ -14,8 +14,9 @@ from tests.integration.support.backups import MOUNTS, saved
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.marks import disk, marked
+from tests.integration.support.uncached import uncached
 
-__all__ = ["marked", "saved"]
+__all__ = ["marked", "saved", "uncached"]
 
 
 @pytest.fixture
@@ -74,6 +75,7 @@ def test_host_has_no_record_of_the_mount(local):
 
 
 @pytest.mark.parametrize("is_mounted", [True, False])
+@pytest.mark.usefixtures("uncached")
 def test_vm_arrives_on_a_host_without_backups(local, is_mounted):
     shared, there = f"/srv/shared/{local.name}", replace(local, host="h2")
     local.delete()

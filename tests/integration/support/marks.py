@@ -104,7 +104,7 @@ class MarkedVm(Vm):
         checked = self.modules(self.host, module, check=True, **options)
         result = self.modules(self.host, module, **options)
         assert "exception" not in result, result
-        assert (result.get("msg"), result.get("plan")) == (checked.get("msg"), checked.get("plan"))
+        assert (result.get("msg"), result.get("plan")) == (checked.get("msg"), checked.get("plan")), result
         return result
 
     def snapshot(self, name, state="present", **options):

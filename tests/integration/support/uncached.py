@@ -11,6 +11,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
+import pytest
+
 from kvmlab.gluster import MOUNT, VOLUME
 from tests.integration.support.lab import Lab
 
@@ -29,4 +31,11 @@ def uncached_storage(lab: Lab, *hosts: str) -> Iterator[None]:
             stack.callback(lab.exec, host, "umount", "--lazy", folder)
             lab.exec(host, "mount", "--bind", folder, MOUNT)
             stack.callback(lab.exec, host, "umount", "--lazy", MOUNT)
+        yield
+
+
+@pytest.fixture
+def uncached(lab: Lab) -> Iterator[None]:
+    """For a live migration of a VM with backups between h1 and h2, which can fail with the caches."""
+    with uncached_storage(lab, "h1", "h2"):
         yield
