@@ -35,8 +35,8 @@ ROOT, DATA = {"name": "root"}, {"name": "data", "size": "1MiB"}
 SMALL: dict[str, Any] = {"memory": "32MiB", "nics": [], "state": "running"}
 CLONE: dict[str, Any] = {**SMALL, "template": TEMPLATE, "pool": POOL}
 SEED: dict[str, Any] = {"cloud_init": {"timezone": "UTC"}}
-# The firmware would keep an emulated CPU busy.
-UEFI: dict[str, Any] = {"firmware": "efi", "tpm": {}, "memory": "128MiB", "state": "paused"}
+# The firmware would keep an emulated CPU busy. With KVM, the QEMU that emulates the host ends.
+UEFI: dict[str, Any] = {"domain_type": "qemu", "firmware": "efi", "tpm": {}, "memory": "128MiB", "state": "paused"}
 
 
 def add_pool(modules: Modules, host: str, name: str, **options: Any) -> None:
