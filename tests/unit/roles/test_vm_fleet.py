@@ -35,7 +35,7 @@ ROLE_ONLY = {
     "vm_fleet_vm_pools",
 }
 # The role computes these from the state of all hosts.
-COMPUTED_BY_ROLE = {"cluster_macs", "listed_elsewhere", "must_exist", "other_hosts", "turn", "usage"}
+COMPUTED_BY_ROLE = {"cluster_cpu", "cluster_macs", "listed_elsewhere", "must_exist", "other_hosts", "turn", "usage"}
 
 
 def option_types(options: dict[str, Any]) -> dict[str, Any]:
