@@ -39,6 +39,7 @@ def _no_vms(lab):
     yield
     for host in HOSTS:
         remove_all(lab.libvirt(host), VM)
+        on(host, f"rm -f /var/lib/kvmops-datacenter/migrated/{VM}*")
 
 
 @pytest.fixture
