@@ -60,7 +60,8 @@ def needed_cpu(host: Hypervisor, domain: Any, is_live: bool) -> Cpu | None:
     if mode == "custom":
         # Without a check, QEMU starts the VM with the features that it can provide.
         return own if own["model"] and (is_live or node.get("check") != "none") else None
-    if not is_live or mode not in HOST_MODES:
+    # An emulated CPU does not depend on the host, and its guest must be able to reach a newer QEMU.
+    if not is_live or mode not in HOST_MODES or domain.get("type") == "qemu":
         return None
     platform = platform_of(domain)
     of_host = host.cached(f"CPU of {platform}", lambda: host_cpu(host.connection, platform))

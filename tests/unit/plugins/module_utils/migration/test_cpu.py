@@ -45,6 +45,12 @@ def test_a_guest_does_not_get_invtsc_of_its_host():
     assert not cpu_problem(domain(PASSTHROUGH), True, host("rome"), host("rome", without=["invtsc"]), "h2")
 
 
+def test_hosts_are_not_compared_for_an_emulated_cpu():
+    emulated = domain("<cpu mode='maximum'/>")
+    emulated.set("type", "qemu")
+    assert not cpu_problem(emulated, True, host("rome"), host("naples"), "h2")
+
+
 def test_another_vendor_with_all_features():
     cpu = domain("<cpu><model>qemu64</model><vendor>AMD</vendor></cpu>")
     problem = cpu_problem(cpu, False, host("rome"), host("skylake"), "h2")
