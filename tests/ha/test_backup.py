@@ -10,7 +10,6 @@ import pytest
 from tests.ha.support import eventually
 from tests.ha.vms import BLANK, HA, check_state
 from tests.integration.support.backups import SavedVm
-from tests.integration.support.uncached import uncached_storage
 
 NAME, TARGET = "db01", "/srv/shared/ha-backups"
 
@@ -18,9 +17,8 @@ NAME, TARGET = "db01", "/srv/shared/ha-backups"
 @pytest.fixture(autouse=True)
 def _clean(cluster):
     cluster.shell("h1", f"rm -rf {TARGET}; mkdir {TARGET}")
-    with uncached_storage(cluster.lab, "h1", "h2"):
-        yield
-        cluster.delete(NAME)
+    yield
+    cluster.delete(NAME)
     cluster.shell("h1", f"rm -r {TARGET}")
 
 
