@@ -70,12 +70,12 @@ def entry_options() -> dict[str, Any]:
 def generate() -> dict[Path, str]:
     """Return the expected content of each generated file."""
     sys.path.insert(0, str(link_collection()))
-    vm = format_json(module("module_utils._vm.lifecycle.option_schema").index())
+    vm = format_json(module("module_utils._vm.options.option_schema").index())
     entries = format_json(entry_options())
     return {
-        ROOT / "plugins/module_utils/_xml/domain/argument_spec_data.py": TEXT.format(
+        ROOT / "plugins/module_utils/_domain/argument_spec_data.py": TEXT.format(
             title="Argument spec and device classes of VMs.",
-            source="_vm/lifecycle/option_schema.py",
+            source="_vm/options/option_schema.py",
             name="INDEX",
             data=vm,
         ),

@@ -1,14 +1,14 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Documentation of the options of kvm_ha. They are declared in module_utils/_ha/vms/spec.py."""
+"""Documentation of the options of kvm_ha. They are declared in module_utils/_failover/spec.py."""
 
 from __future__ import annotations
 
 import json
 
 from ..module_utils._core.options import to_documentation
-from ..module_utils._ha.vms.spec import RESOURCE_OPTIONS
+from ..module_utils._failover.spec import RESOURCE_OPTIONS
 
 _OPTIONS = {name: to_documentation(option) for name, option in RESOURCE_OPTIONS.items()}
 _LIST = {

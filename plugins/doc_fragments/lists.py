@@ -18,7 +18,7 @@ from ..module_utils._network.security_group.spec import security_group_options
 from ..module_utils._network.virtual.spec import network_options
 from ..module_utils._storage.pool.spec import pool_options
 from ..module_utils._storage.volume.spec import volume_options
-from ..module_utils._template.publish.spec import template_options
+from ..module_utils._template.spec import template_options
 from ..modules import kvm_network, kvm_pool, kvm_security_group, kvm_template, kvm_volume
 from .deletion import ModuleDocFragment as Deletion
 from .vm import ModuleDocFragment as Vm

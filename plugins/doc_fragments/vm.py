@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Documentation of the VM options, shared by kvm_vm, kvm_fleet and kvm_template.
 
-The options are declared with each property and device in module_utils/_xml/domain and module_utils/_vm/lifecycle.
+The options are declared with each property and device in module_utils/_domain and module_utils/_vm/lifecycle.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.option_schema import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.option_schema import (
     template_documentation,
     vm_documentation,
 )

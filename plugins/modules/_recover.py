@@ -75,7 +75,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     timeout_option,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.recovery.resource import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.recovery.resource import (
     converge_recovery,
     recovery_options,
 )

@@ -267,7 +267,7 @@ from ..module_utils._core.module import KvmModule, connection_options, module_re
 from ..module_utils._core.other_hosts import deletion_options
 from ..module_utils._core.progress import progress_in, progress_option
 from ..module_utils._core.resource_module import bulk_result
-from ..module_utils._storage.usage.deleting import connect_for_deletions
+from ..module_utils._storage.gate.deleting import connect_for_deletions
 from ..module_utils._vm.backup.resource import converge_backups
 from ..module_utils._vm.backup.spec import backup_options, read_spec
 

@@ -247,7 +247,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.progress import progress_in, progress_option
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate.deleting import connect_for_deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.clone.resource import with_clones
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.purge import check_moved, specs_to_purge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import (

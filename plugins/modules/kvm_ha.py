@@ -88,8 +88,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.options import argument
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import ListModule
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.resource import converge_resources
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.spec import RESOURCE_OPTIONS, HaSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.resource import converge_resources
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.spec import RESOURCE_OPTIONS, HaSpec
 
 
 def main() -> None:

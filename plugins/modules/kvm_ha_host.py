@@ -67,7 +67,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     timeout_option,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import single_result
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.standby import converge_standby
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.standby import converge_standby
 
 
 def main() -> None:

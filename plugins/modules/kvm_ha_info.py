@@ -70,8 +70,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
     connection_options,
     module_result,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.member import read_member
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.state import cluster_facts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.member import read_member
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.state import cluster_facts
 
 
 def main() -> None:

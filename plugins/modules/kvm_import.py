@@ -189,7 +189,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import deletion_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.progress import progress_in, progress_option
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate.deleting import connect_for_deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.importer.changes import Run
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.importer.resource import import_vm
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.importer.spec import (

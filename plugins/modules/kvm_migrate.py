@@ -325,7 +325,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import deletion_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.progress import progress_in
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import bulk_result
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate.deleting import connect_for_deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.resource import converge_moves
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.spec import (
     disk_move_options,

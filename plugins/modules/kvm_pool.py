@@ -468,13 +468,13 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import connection_options, module_result
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import converge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import ListModule
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.recovery.setup import (
-    records_option,
-    with_store_setup,
-)
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.resource import POOL
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.spec import PoolSpec, pool_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.state import usage_warnings
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.recovery.setup import (
+    records_option,
+    with_store_setup,
+)
 
 
 def main() -> None:

@@ -461,9 +461,9 @@ from ..module_utils._core.deprecated import IGNORED
 from ..module_utils._core.module import connection_options, module_result
 from ..module_utils._core.other_hosts import deletion_options
 from ..module_utils._core.resource_module import ListModule
-from ..module_utils._storage.usage.deleting import connect_for_deletions
-from ..module_utils._template.publish.resource import converge_templates
-from ..module_utils._template.publish.spec import TemplateSpec, template_options
+from ..module_utils._storage.gate.deleting import connect_for_deletions
+from ..module_utils._template.resource import converge_templates
+from ..module_utils._template.spec import TemplateSpec, template_options
 
 
 def main() -> None:

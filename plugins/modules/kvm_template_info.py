@@ -201,7 +201,7 @@ from ..module_utils._core.deprecated import alias, with_behind
 from ..module_utils._core.hypervisor import connect
 from ..module_utils._core.module import KvmModule, connection_options, module_result
 from ..module_utils._core.query import apply_query, query_option
-from ..module_utils._template.publish.listing import read_templates
+from ..module_utils._template.listing import read_templates
 
 
 def main() -> None:

@@ -179,12 +179,12 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.query import apply_query, query_option
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.maintenance import in_maintenance
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.in_use import own_shared_images
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.facts import read_vms
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest.rates import (
     check_interval,
     statistics_options,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest.status import add_status
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.facts import read_vms
 
 
 def main() -> None:

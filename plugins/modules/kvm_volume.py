@@ -418,8 +418,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import deletion_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import converge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.resource_module import ListModule
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate.deleting import connect_for_deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import ImageRef
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.deleting import connect_for_deletions
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.download import staged_files
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.resource import VOLUME
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.spec import (

@@ -14,7 +14,7 @@ from typing import Any, Callable
 from ..module_utils._core.arguments import argument_errors
 from ..module_utils._core.as_typed import as_typed
 from ..module_utils._core.errors import ValidationError
-from ..module_utils._xml.domain.argument_spec import member_arguments, template_arguments
+from ..module_utils._domain.argument_spec import member_arguments, template_arguments
 from ._entry_options import OPTIONS
 
 Options = Mapping[str, Any]
@@ -26,7 +26,7 @@ GENERATED = {
     "uplink": "_network.host.spec:UPLINK_OPTIONS",
     "pool": "_storage.pool.spec:pool_options",
     "security_group": "_network.security_group.spec:security_group_options",
-    "template": "_template.publish.spec:template_options",
+    "template": "_template.spec:template_options",
 }
 
 

@@ -20,7 +20,7 @@ from typing import Any
 import libvirt
 import libvirt_qemu
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import NAMESPACE
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import NAMESPACE
 
 from tests.integration.support.fixtures import assert_success
 from tests.integration.support.lab import Lab

@@ -14,15 +14,11 @@ import json
 import os
 from collections.abc import Mapping, Sequence
 from dataclasses import field
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
 from .dataclass import dataclass
 from .deprecated import IGNORED, alias
 from .options import argument, to_documentation
-
-if TYPE_CHECKING:
-    from .errors import KvmError
-    from .hypervisor import Hypervisor
 
 # Environment variable with the names of the objects that earlier tasks would create or change, by kind, as JSON.
 CREATED = "KVMOPS_CREATED"
@@ -99,13 +95,6 @@ class AssumedObjects:
             return self.assume_missing
         names = self.created.get(kind, ())
         return bool(names) if name is None else name in names
-
-
-def assume_created(host: Hypervisor, missing: KvmError, kind: Kind, name: str | None = None) -> None:
-    """Raise the error for a missing object. If an earlier task in check mode may provide it, add a warning instead."""
-    if not host.assumed.expects(kind, name):
-        raise missing
-    host.assume(missing)
 
 
 def assumed_option() -> dict[str, Any]:

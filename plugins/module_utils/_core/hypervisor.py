@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from typing import Any, Callable
 from urllib.parse import urlsplit
 
-from .check_mode import AssumedObjects
+from .check_mode import AssumedObjects, Kind
 from .errors import KvmError, NotFoundError, ValidationError, WaitTimeoutError
 from .libs import libvirt
 from .other_hosts import TRASH_DAYS, OtherHosts
@@ -287,3 +287,10 @@ def _is_denied(uri: str, error: Any) -> bool:
 def host_of(uri: str) -> str:
     """Return the host of a libvirt URI."""
     return urlsplit(uri).hostname or uri
+
+
+def assume_created(host: Hypervisor, missing: KvmError, kind: Kind, name: str | None = None) -> None:
+    """Raise the error for a missing object. If an earlier task in check mode may provide it, add a warning instead."""
+    if not host.assumed.expects(kind, name):
+        raise missing
+    host.assume(missing)

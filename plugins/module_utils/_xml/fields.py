@@ -60,11 +60,11 @@ class Field:
 
     `doc` is its documentation in Ansible markup, with one line for each paragraph.
     `live` defines how a running object is updated, or is None if that requires a restart. For VMs, see
-    _xml/domain/live_methods.py.
+    _domain/live_methods.py.
     `not_in_live_xml` marks fields that are missing in the XML of a running object, or have another value there.
     `default_word` is the value of the option that means "not set", such as "default".
     `not_secret` marks fields whose name looks like a secret to Ansible.
-    `only_for` lists the types of the element that support the option, see _xml/domain/devices/common.py.
+    `only_for` lists the types of the element that support the option, see _domain/devices/common.py.
     """
 
     kind: ClassVar[str] = "str"

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...module_utils._template.library.library import LATEST, version_key
+from ...module_utils._storage.templates.library import LATEST, version_key
 from .picture import Cluster, words_of
 from .plan import Plan, Reader, Step, read_state, refuse
 from .selection import names_by_host, play_selector, silence_notes

@@ -13,10 +13,10 @@ from ...module_utils._core.check_mode import AssumedObjects
 from ...module_utils._core.deprecated import current_arguments
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.units import parse_size
+from ...module_utils._domain.argument_spec import member_arguments
+from ...module_utils._domain.devices.hostdev import HostDevice
 from ...module_utils._libvirt.needs import DEFAULT_PAGE_SIZE, template_needs
-from ...module_utils._template.library.library import version_key
-from ...module_utils._xml.domain.argument_spec import member_arguments
-from ...module_utils._xml.domain.devices.hostdev import HostDevice
+from ...module_utils._storage.templates.library import version_key
 from .._placement.requests import assign
 from .picture import Cluster, Facts, words_of
 from .plan import refuse

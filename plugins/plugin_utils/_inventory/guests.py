@@ -15,10 +15,10 @@ from ...module_utils._core.errors import KvmError
 from ...module_utils._core.hypervisor import NO_DOMAIN, connect, libvirt_errors
 from ...module_utils._core.libs import etree, is_missing, libvirt
 from ...module_utils._libvirt.domain_status import DomainStatus, all_statuses
+from ...module_utils._vm.current import journal
+from ...module_utils._vm.current.facts import brief_facts
+from ...module_utils._vm.current.state import VmState
 from ...module_utils._vm.guest.host_networks import read_networks
-from ...module_utils._vm.lifecycle import journal
-from ...module_utils._vm.lifecycle.facts import brief_facts
-from ...module_utils._vm.lifecycle.state import VmState
 from ...module_utils._xml.xml import parse_xml
 from .addresses import find_addresses
 from .hypervisors import Target

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import partial
 
-from ...module_utils._ha.vms.definition import resource_id
+from ...module_utils._failover.definition import resource_id
 from .._cluster.picture import Cluster, Facts, Host
 from .capacity import lacks_votes
 from .findings import finding

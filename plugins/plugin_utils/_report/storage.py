@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from ...module_utils._template.library.library import version_key
+from ...module_utils._storage.templates.library import version_key
 from .._cluster.picture import Cluster
 from .findings import finding
 from .kinds import CRITICAL

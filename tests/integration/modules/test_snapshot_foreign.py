@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import NAMESPACE
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import NAMESPACE
 
 from tests.integration.support.disks import BARE
 from tests.integration.support.fixtures import assert_success

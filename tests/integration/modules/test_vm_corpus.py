@@ -18,10 +18,10 @@ import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Outcome
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.facts import read_current_facts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec import vm_arguments
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.facts import read_current_facts
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import converge_vms
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.argument_spec import vm_arguments
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
 from lxml import etree
 
 from tests.integration.support.cleaning import remove_domain

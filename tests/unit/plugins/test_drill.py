@@ -9,10 +9,10 @@ from datetime import datetime
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.member import Member
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.drill.plan import Drill, check_options, choose_hosts
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.drill.report import side_effects, time_line
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.drill.window import require_window
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.member import Member
 from lxml import etree
 
 SUNDAY = datetime(2027, 1, 31, 1, 30)

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packages of module_utils only import themselves and the packages before them in docs/architecture.md.
+"""The packages of both libraries import each other in the order of docs/architecture.md, and no files in a circle.
 
 Ansible copies each imported file to the host, including imports for type checking and imports in functions.
 """
@@ -12,34 +12,48 @@ import ast
 import re
 from collections.abc import Iterator
 from functools import cache
+from graphlib import TopologicalSorter
 from pathlib import Path
 
 import pytest
 
-MODULE_UTILS = Path(__file__).parents[3] / "plugins" / "module_utils"
-
-_TABLE = (
-    (MODULE_UTILS.parents[1] / "docs" / "architecture.md").read_text().partition("### Layers")[2].partition("\n#")[0]
-)
-LAYERS = tuple(name.replace("/", ".") for name in re.findall(r"^\| `(_[\w/]+)` \|", _TABLE, re.MULTILINE))
+PLUGINS = Path(__file__).parents[3] / "plugins"
+MODULE_UTILS = PLUGINS / "module_utils"
+HEADINGS = {"module_utils": "### The library of the hosts"}
 
 
-def layer_of(file: Path) -> str:
-    """Return the innermost package of `LAYERS` that contains a file, or ""."""
-    parts = file.parent.relative_to(MODULE_UTILS).parts
-    return next((name for name in (".".join(parts[:2]), parts[0]) if name in LAYERS), "")
+def documented_order(library):
+    page = (PLUGINS.parent / "docs" / "architecture.md").read_text()
+    table = page.partition(HEADINGS[library])[2].partition("\n#")[0]
+    return re.findall(r"^\| `(_\w+)` \|", table, re.MULTILINE)
 
 
-def test_every_file_has_a_layer() -> None:
-    assert {layer_of(file) for file in MODULE_UTILS.rglob("[a-z]*.py")} == set(LAYERS)
+def imports_in(library):
+    """Return each file of a library, as a relative path, with the files of the same library that it imports."""
+    root = PLUGINS / library
+    return {
+        file.relative_to(root): {found.relative_to(root) for found in imported_files(file) if root in found.parents}
+        for file in root.rglob("*.py")
+    }
 
 
-@pytest.mark.parametrize("package", LAYERS)
-def test_a_package_only_imports_packages_of_lower_layers(package: str) -> None:
-    allowed = LAYERS[: LAYERS.index(package) + 1]
-    files = [file for file in MODULE_UTILS.rglob("[a-z]*.py") if layer_of(file) == package]
-    imports = [(file, imported) for file in files for imported in imported_files(file)]
-    assert [(file, imported) for file, imported in imports if layer_of(imported) not in allowed] == []
+@pytest.mark.parametrize("library", HEADINGS)
+def test_a_package_only_imports_those_above_it_in_the_documentation(library):
+    order, imports = documented_order(library), imports_in(library)
+    assert sorted(order) == sorted({file.parts[0] for file in imports})
+    pairs = [(file, imported) for file in imports for imported in imports[file]]
+    assert [pair for pair in pairs if order.index(pair[0].parts[0]) < order.index(pair[1].parts[0])] == []
+
+
+@pytest.mark.parametrize("library", HEADINGS)
+def test_neither_files_nor_inner_packages_import_each_other_in_a_circle(library):
+    imports, packages = imports_in(library), {}
+    for file in (file for file in imports if len(file.parts) > 2):
+        others = {imported.parts[:2] for imported in imports[file]} - {file.parts[:2]}
+        packages.setdefault(file.parts[:2], set()).update(others)
+    # The error names the members of a circle.
+    assert list(TopologicalSorter(imports).static_order())
+    assert list(TopologicalSorter(packages).static_order())
 
 
 @cache
@@ -48,7 +62,7 @@ def imported_files(file: Path) -> set[Path]:
 
 
 def _imported_files(file: Path) -> Iterator[Path]:
-    """Yield the files of module_utils that a module or another of these files imports."""
+    """Yield the files of the collection that a plugin or another of these files imports."""
     for node in ast.walk(ast.parse(file.read_text(encoding="utf-8"))):
         if isinstance(node, ast.ImportFrom):
             names = (node.module or "").removeprefix("ansible_collections.kvmops.datacenter.plugins.").split(".")
@@ -68,7 +82,7 @@ def payload(module: Path) -> set[Path]:
 
 
 def test_only_modules_for_vms_and_templates_contain_the_schema_of_devices() -> None:
-    schema = MODULE_UTILS / "_xml" / "domain" / "devices" / "registry.py"
+    schema = MODULE_UTILS / "_domain" / "devices" / "registry.py"
     modules = {file.stem for file in MODULE_UTILS.parent.glob("modules/*.py") if schema in payload(file)}
     assert modules == {
         *("kvm_vm", "kvm_vm_info", "kvm_fleet", "kvm_migrate", "kvm_snapshot", "kvm_trash"),

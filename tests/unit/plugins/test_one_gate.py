@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 PLUGINS = Path(__file__).parents[3] / "plugins"
-GATE = "module_utils/_storage/usage/gate.py"
+GATE = "module_utils/_storage/gate/gate.py"
 
 # Destructive methods of libvirt volumes, pools, and domains, and of pathlib.Path.
 METHODS = frozenset(
@@ -34,7 +34,7 @@ QEMU_IMG = frozenset({"convert", "resize", "commit", "rebase", "create", "amend"
 # Calls that never access the image of a VM, as "file:function call", by reason.
 ALLOWED: dict[str, set[str]] = {
     "files in temporary directories, and new files": {
-        "module_utils/_ha/vms/cib.py:edit_cib write_text",
+        "module_utils/_failover/cib.py:edit_cib write_text",
         "module_utils/_storage/image/compression.py:_unzstd os.unlink",
         "module_utils/_storage/image/image_info.py:_decompressed os.truncate",
         "module_utils/_storage/image/image_info.py:_unpacked_disk os.unlink",
@@ -46,7 +46,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_storage/media/iso_image.py:iso_image write_text",
         "module_utils/_libvirt/streams.py:_private_file open",
         "module_utils/_libvirt/streams.py:download_file truncate",
-        "module_utils/_template/publish/installer.py:create_empty_image qemu-img create",
+        "module_utils/_template/installer.py:create_empty_image qemu-img create",
         "plugin_utils/_atomic_download.py:_delete_partial os.unlink",
     },
     "a file on the control node that the user specified as the destination": {
@@ -62,7 +62,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_host/selftest/vm.py:_install qemu-img convert",
         "module_utils/_host/selftest/vm.py:_install write_bytes",
     },
-    "the name of a VM": {"module_utils/_vm/lifecycle/rename_changes.py:apply rename"},
+    "the name of a VM": {"module_utils/_vm/changes/rename.py:apply rename"},
     "configuration of the host": {
         "module_utils/_host/setup/kernel.py:apply open",
         "module_utils/_system/files.py:apply os.replace",
@@ -81,7 +81,7 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_libvirt/vm_record.py:locked open",
     },
     "records of VMs on shared storage; modules restore state files from them inside `with unused(...)`": {
-        "module_utils/_ha/recovery/setup.py:_leave unlink",
+        "module_utils/_vm/recovery/setup.py:_leave unlink",
         "module_utils/_libvirt/record_store.py:forget unlink",
         "module_utils/_libvirt/record_store.py:forget_move unlink",
         "module_utils/_libvirt/record_store.py:locked open",
@@ -96,42 +96,42 @@ ALLOWED: dict[str, set[str]] = {
     "records of the collection in /var/lib": {
         "module_utils/_host/monitoring/database.py:write os.replace",
         "module_utils/_network/host/trial.py:confirm os.rename",
-        "module_utils/_vm/lifecycle/migrated.py:forget_migrated os.unlink",
-        "module_utils/_vm/lifecycle/migrated.py:record_migrated write_text",
+        "module_utils/_vm/current/migrated.py:forget_migrated os.unlink",
+        "module_utils/_vm/current/migrated.py:record_migrated write_text",
     },
     "snapshots, whose images are removed separately, or are part of the images that the VM uses": {
         "module_utils/_vm/snapshot/changes.py:_delete delete",
     },
     "volumes that this run has created, uploads that the gate has checked, and growth": {
-        "module_utils/_storage/usage/new_volumes.py:_undo_rounding resize",
-        "module_utils/_storage/usage/new_volumes.py:back_up_into backupBegin",
-        "module_utils/_storage/usage/new_volumes.py:conversion_into qemu-img convert",
-        "module_utils/_storage/usage/new_volumes.py:copy_to_host upload",
-        "module_utils/_storage/usage/new_volumes.py:create_volume createXMLFrom",
-        "module_utils/_storage/usage/new_volumes.py:grow_volume blockResize",
-        "module_utils/_storage/usage/new_volumes.py:grow_volume resize",
-        "module_utils/_storage/usage/new_volumes.py:upload upload",
-        "module_utils/_storage/usage/new_volumes.py:wipe_created wipe",
+        "module_utils/_storage/gate/new_volumes.py:_undo_rounding resize",
+        "module_utils/_storage/gate/new_volumes.py:back_up_into backupBegin",
+        "module_utils/_storage/gate/new_volumes.py:conversion_into qemu-img convert",
+        "module_utils/_storage/gate/new_volumes.py:copy_to_host upload",
+        "module_utils/_storage/gate/new_volumes.py:create_volume createXMLFrom",
+        "module_utils/_storage/gate/new_volumes.py:grow_volume blockResize",
+        "module_utils/_storage/gate/new_volumes.py:grow_volume resize",
+        "module_utils/_storage/gate/new_volumes.py:upload upload",
+        "module_utils/_storage/gate/new_volumes.py:wipe_created wipe",
         "module_utils/_vm/backup/restore_changes.py:_convert qemu-img convert",
     },
     "the trash, into which only the gate moves images": {
-        "module_utils/_storage/usage/trash_changes.py:_write open",
-        "module_utils/_storage/usage/trash_changes.py:_write os.replace",
-        "module_utils/_storage/usage/trash_changes.py:move_in os.rename",
-        "module_utils/_storage/usage/trash_changes.py:move_out os.rename",
-        "module_utils/_storage/usage/trash_changes.py:_remove_part shutil.rmtree",
+        "module_utils/_storage/gate/trash_changes.py:_write open",
+        "module_utils/_storage/gate/trash_changes.py:_write os.replace",
+        "module_utils/_storage/gate/trash_changes.py:move_in os.rename",
+        "module_utils/_storage/gate/trash_changes.py:move_out os.rename",
+        "module_utils/_storage/gate/trash_changes.py:_remove_part shutil.rmtree",
     },
     "a file that is opened only to lock it, or to test its permissions": {
-        "module_utils/_storage/usage/file_modes.py:_is_denied open",
-        "module_utils/_storage/usage/gate_lock.py:image_lock open",
+        "module_utils/_storage/contents/file_modes.py:_is_denied open",
+        "module_utils/_storage/gate/gate_lock.py:image_lock open",
         "module_utils/_storage/usage/image_locks.py:_refuses_lock open",
     },
     "an archive or XML in memory": {
-        "module_utils/_vm/lifecycle/nic_traffic.py:_with_peak build",
+        "module_utils/_vm/devices/nic_traffic.py:_with_peak build",
         "module_utils/_vm/snapshot/state_archive.py:write_state open",
     },
     "definitions of pools, networks, filters, and snapshots, without data": {
-        "module_utils/_vm/lifecycle/rename_changes.py:_rename_snapshots delete",
+        "module_utils/_vm/changes/rename.py:_rename_snapshots delete",
         "module_utils/_vm/migration/record.py:write_record delete",
         "module_utils/_libvirt/changes.py:apply undefine",
         "module_utils/_network/virtual/changes.py:apply undefine",
@@ -140,7 +140,7 @@ ALLOWED: dict[str, set[str]] = {
     },
     "commands with arguments from callers, which are checked there": {
         "module_utils/_storage/image/qemu_img.py:_qemu_img qemu-img",
-        "module_utils/_storage/usage/measuring.py:qemu_img qemu-img",
+        "module_utils/_storage/blocks/measuring.py:qemu_img qemu-img",
     },
     "functions that are only called inside `with unused(...)`, or for a directory": {
         "module_utils/_storage/pool/changes.py:_build build",
@@ -149,7 +149,7 @@ ALLOWED: dict[str, set[str]] = {
     },
     "backups, which only move inside `with unused_backups(...)`, and their markers, bitmaps, and scratch files": {
         "module_utils/_libvirt/backup_runs.py:forget_checkpoints delete",
-        "module_utils/_storage/usage/bitmaps.py:_change qemu-img bitmap",
+        "module_utils/_storage/blocks/bitmaps.py:_change qemu-img bitmap",
         "module_utils/_vm/backup/disk_image.py:_create qemu-img create",
         "module_utils/_vm/backup/create.py:remove_abandoned unlink",
         "module_utils/_vm/backup/image_writer.py:_write os.ftruncate",

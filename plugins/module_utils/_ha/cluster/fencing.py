@@ -15,8 +15,8 @@ from typing import Any
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.text import HIDDEN
+from ..._failover.cib import read_cib
 from ..._xml.xml import parse_xml
-from ..vms.cib import read_cib
 from .layout import Layout, refuse
 from .report import AGENTS, has_agent
 

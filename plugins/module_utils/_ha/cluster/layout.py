@@ -11,9 +11,9 @@ from typing import Any
 
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
+from ..._failover.corosync import KEY, Section, cluster_name, links_of, nodes_of, parse_config, quorum_address
+from ..._failover.definition import is_true
 from ..._host.check.comparison import COMPARISONS
-from ..vms.definition import is_true
-from .corosync import KEY, Section, cluster_name, links_of, nodes_of, parse_config, quorum_address
 from .report import Report
 from .timeouts import Timeouts, compute_timeouts
 

@@ -20,6 +20,9 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
 from ..._core.text import HIDDEN
+from ..._failover.cib import child, set_values
+from ..._failover.corosync import CONFIG, KEY, nodes_of, parse_config
+from ..._failover.member import AGENT
 from ..._libvirt import vm_record
 from ..._libvirt.cluster_records import MEMBER_FILE
 from ..._system.commands import (
@@ -35,9 +38,6 @@ from ..._system.commands import (
 )
 from ..._system.files import WriteFile, changed_file, deleted_files, managed_file, read_text
 from ..._xml.xml import parse_xml, to_xml
-from ..vms.cib import child, set_values
-from ..vms.member import AGENT
-from .corosync import CONFIG, KEY, nodes_of, parse_config
 from .layout import Layout
 from .quorum_device import delete_certificate
 from .report import CIB_DIRECTORY, Report

@@ -14,10 +14,10 @@ from ..._core.errors import KvmError, ValidationError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Outcome, Plan
 from ..._core.wait import wait_for
+from ..._failover.cib import read_cib
+from ..._failover.corosync import nodes_of
 from ..._system.machine import apply_plan, locked_system, require_system
 from ..._xml.xml import parse_xml
-from ..vms.cib import read_cib
-from .corosync import nodes_of
 from .fencing import fencing_problems, probe_devices, validate_device, validate_targets
 from .layout import Layout, compute_layout, refuse
 from .node import needs_key, plan_configuration, plan_leave, plan_start

@@ -19,6 +19,19 @@ from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.local_addresses import local_addresses
 from ..._core.units import MIB
+from ..._failover.cib import read_status, values_of
+from ..._failover.corosync import (
+    CONFIG,
+    KEY,
+    cluster_name,
+    is_cluster,
+    links_of,
+    nodes_of,
+    parse_config,
+    quorum_address,
+)
+from ..._failover.definition import read_vms
+from ..._failover.member import Member
 from ..._host.check.context import read_packages
 from ..._libvirt.cluster_records import MEMBER_FILE
 from ..._system.distributions import BASIC_FENCE_AGENTS, host_family, host_release
@@ -27,10 +40,6 @@ from ..._system.machine import memory
 from ..._system.names import normalized, resolve, routes, validate_names
 from ..._system.settings import setting
 from ..._xml.xml import parse_xml
-from ..vms.cib import read_status, values_of
-from ..vms.definition import read_vms
-from ..vms.member import Member
-from .corosync import CONFIG, KEY, cluster_name, is_cluster, links_of, nodes_of, parse_config, quorum_address
 from .quorum_device import has_certificate, is_connected
 from .spec import cluster_options
 

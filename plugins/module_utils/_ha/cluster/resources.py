@@ -18,8 +18,8 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.libs import etree
 from ..._core.plan import Change, PlanEntry
 from ..._core.text import HIDDEN
-from ..vms.cib import child, edit_cib, set_values, values_of
-from .corosync import nodes_of
+from ..._failover.cib import child, edit_cib, set_values, values_of
+from ..._failover.corosync import nodes_of
 from .fencing import PREFIX, Device, parameters
 from .layout import Layout
 from .sbd import LEVEL, disk_devices, is_diskless, sbd_properties

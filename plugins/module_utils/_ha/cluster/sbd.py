@@ -12,11 +12,11 @@ from typing import Any
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Plan
+from ..._failover.corosync import nodes_of
 from ..watchdog.disks import is_initialized, plan_disks
 from ..watchdog.plan import plan_watchdog
 from ..watchdog.sbd import PROPERTY, read_slots
 from ..watchdog.spec import WatchdogSpec, read_spec
-from .corosync import nodes_of
 from .layout import Layout, refuse
 from .report import Report
 

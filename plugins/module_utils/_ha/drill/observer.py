@@ -14,8 +14,8 @@ from typing import Any
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, connect
 from ..._core.libs import libvirt
+from ..._failover.cib import read_status
 from ..._vm.guest.addresses import agent_responds
-from ..vms.cib import read_status
 from .plan import Drill, cluster_problems
 
 _INTERVAL = 0.1

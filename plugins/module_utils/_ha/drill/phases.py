@@ -14,9 +14,9 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor, libvirt_errors
 from ..._core.wait import wait_for
+from ..._failover.definition import resource_id
+from ..._failover.member import Member, not_a_member, read_member
 from ..cluster.fencing import Device
-from ..vms.definition import resource_id
-from ..vms.member import Member, not_a_member, read_member
 from .observer import Observer
 from .plan import Drill, check_options, hypervisor_uris, plan_drill
 from .power import check_devices, power_switches, turn_off

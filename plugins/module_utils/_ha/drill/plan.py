@@ -13,15 +13,15 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor, connect
 from ..._core.libs import libvirt
+from ..._failover.cib import read_cib, read_status
+from ..._failover.corosync import CONFIG, Section, nodes_of, parse_config, quorum_address
+from ..._failover.definition import read_vms
+from ..._failover.member import Member, host_name
+from ..._failover.state import Status
 from ..._system.files import read_text
 from ..._vm.guest.addresses import agent_responds
-from ..cluster.corosync import CONFIG, Section, nodes_of, parse_config, quorum_address
 from ..cluster.quorum_device import is_connected
 from ..cluster.resources import delayed_nodes
-from ..vms.cib import read_cib, read_status
-from ..vms.definition import read_vms
-from ..vms.member import Member, host_name
-from ..vms.state import Status
 
 _PROBLEMS = {
     "summary/current_dc[not(@with_quorum='true')]": "there is no quorum",

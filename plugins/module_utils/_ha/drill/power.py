@@ -10,9 +10,9 @@ from collections.abc import Callable, Sequence
 from ..._core.errors import KvmError, ValidationError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor
 from ..._core.wait import wait_for
+from ..._failover.cib import read_cib, values_of
+from ..._failover.member import host_name
 from ..cluster.fencing import PREFIX, Device, call_agent, other_devices
-from ..vms.cib import read_cib, values_of
-from ..vms.member import host_name
 
 _SECONDS = 60
 _PUBLIC = ("ip", "ipport", "plug", "lanplus", "cipher", "power_wait")

@@ -68,7 +68,7 @@ def is_initialized(disk: str) -> bool:
 @contextmanager
 def _unused_disk(host: Hypervisor, disk: str) -> Iterator[None]:
     """Run a block if a disk is empty, and neither the host nor one of its VMs uses it."""
-    from ..._storage.usage.gate import unused
+    from ..._storage.gate.gate import unused
 
     # The disk is always shared. The role checks the VMs of each host first, and only zeros are overwritten.
     with connect(host.uri, host.run_unchecked) as hypervisor, unused(hypervisor, [disk], assume_unused=True):

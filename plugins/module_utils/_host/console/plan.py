@@ -23,10 +23,10 @@ from ..._system.distributions import host_family
 from ..._system.files import changed_file, deleted_files, managed_file, read_text
 from ..._system.machine import apply_plan, locked_system, require_system
 from ..._system.names import validate_names
+from ..._vm.console.settings import LINKS, NAME, PROGRAMS, SETTINGS, SOCKET, read_settings, settings_text, url_of
 from ..check.context import read_packages
 from ..setup.firewall import CONSOLE_RULES, networks, plan_firewall
 from . import tls
-from .settings import LINKS, NAME, PROGRAMS, SETTINGS, SOCKET, read_settings, settings_text, url_of
 from .units import SERVICES, SOCKETS, USER_FILE, unit_file, unit_files
 
 Params = Mapping[str, Any]

@@ -19,9 +19,9 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
 from ..._system.files import changed_file, read_text
 from ..._system.names import host_names, normalized
+from ..._vm.console.settings import CONFIGURATION, read_settings
 from ..trust.certificates import authority_facts
 from ..trust.openssl import certificates_in, expires, new_key, new_request
-from .settings import CONFIGURATION, read_settings
 
 KEY, CERTIFICATE = f"{CONFIGURATION}/key.pem", f"{CONFIGURATION}/certificate.pem"
 # Other characters have a meaning in a unit of systemd.

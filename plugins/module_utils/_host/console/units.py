@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from .settings import NAME, PROGRAMS, RUNTIME, SOCKET
+from ..._vm.console.settings import NAME, PROGRAMS, RUNTIME, SOCKET
 
 _BROKER = f"{NAME}-broker"
 SOCKETS, SERVICES = (f"{_BROKER}.socket", SOCKET), (f"{_BROKER}.service", f"{NAME}.service")

@@ -14,14 +14,14 @@ from typing import Any
 
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
-from ..._ha.vms.member import read_member
+from ..._domain.devices.disk import is_stateless
+from ..._domain.memory_sizes import memory_of
+from ..._failover.member import read_member
+from ..._vm.changes.ballooned import ballooned_from
+from ..._vm.current import journal
+from ..._vm.current.migrated import migrated_to
+from ..._vm.current.state import VmState
 from ..._vm.guest.statistics import read_statistics
-from ..._vm.lifecycle import journal
-from ..._vm.lifecycle.ballooned import ballooned_from
-from ..._vm.lifecycle.migrated import migrated_to
-from ..._vm.lifecycle.state import VmState
-from ..._xml.domain.devices.disk import is_stateless
-from ..._xml.domain.properties.vcpus_memory import memory_of
 
 # The load is the median of this many parts of the period, so a short peak does not count.
 _SAMPLES = 5
@@ -101,7 +101,7 @@ def _ha_memory(host: Hypervisor) -> int | None:
     member = read_member(host)
     if member is None:
         return None
-    from ..._ha.vms.cib import read_cib, values_of
+    from ..._failover.cib import read_cib, values_of
 
     with suppress(KvmError, ValueError):
         configuration = read_cib(host).find("configuration")

@@ -15,14 +15,14 @@ from typing import Any
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.units import KIB
+from ..._libvirt.capacity import hardware_facts
 from ..._libvirt.cpus import host_cpu
 from ..._libvirt.needs import needs_of
 from ..._libvirt.pool_types import DIRECTORIES, POOL_TYPES
 from ..._storage.usage.image_names import Mount, is_on_shared_mount, read_mounts, shared_name
 from ..._storage.usage.named_images import location_of
-from ..._vm.lifecycle.state import VmState
+from ..._vm.current.state import VmState
 from ..._xml.xml import parse_xml
-from .capacity import hardware_facts
 
 _SHARED_TYPES = ("netfs", "iscsi", "iscsi-direct", "scsi", "rbd", "gluster")
 

@@ -12,12 +12,12 @@ from typing import Any
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, libvirt_errors
 from ..._core.libs import libvirt
-from ..._ha.vms.member import read_member
+from ..._failover.member import read_member
+from ..._libvirt.capacity import hardware_facts
 from ..._libvirt.maintenance import read_maintenance
 from ..._libvirt.record_store import read_store
 from ..._storage.usage.in_use import own_shared_images
-from ..._vm.lifecycle.facts import read_vms
-from .capacity import hardware_facts
+from ..._vm.current.facts import read_vms
 from .offer import Offer
 
 PARTS = ("addresses", "capacity", "ha", "images", "names", "placement", "records", "snapshots", "templates")
@@ -64,7 +64,7 @@ def _templates(host: Hypervisor) -> dict[str, Any] | None:
     Return None if a pool cannot be read. VMs in other pools can still be managed.
     """
     from ..._libvirt.needs import template_needs
-    from ..._template.library.library import all_templates
+    from ..._storage.templates.library import all_templates
 
     try:
         templates = all_templates(host)
@@ -80,7 +80,7 @@ def _records(host: Hypervisor, parts: Collection[str], other: str) -> dict[str, 
     """Return what the records on shared storage say. `obsolete` definitions are no VMs of this host."""
     if not (other or read_store(host) or ("records" in parts and read_member(host))):
         return {}
-    from ..._ha.recovery import state
+    from ..._vm.recovery import state
 
     own = {"records": state.own_records(host)} if "records" in parts else {}
     lost = {"records_of": state.records_of(host, other)} if other else {}
@@ -108,7 +108,7 @@ def ha_facts(host: Hypervisor) -> dict[str, Any]:
     member = read_member(host)
     if member is None:
         return {}
-    from ..._ha.vms.state import cluster_facts
+    from ..._failover.state import cluster_facts
 
     try:
         facts = cluster_facts(host, member)

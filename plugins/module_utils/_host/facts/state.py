@@ -11,14 +11,14 @@ from typing import Any, Callable
 
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, libvirt_errors
+from ..._libvirt.capacity import hardware_facts
 from ..._libvirt.cpus import host_cpu
 from ..._libvirt.domain_status import all_statuses
 from ..._libvirt.maintenance import read_maintenance
 from ..._network.virtual.state import network_facts, network_state
 from ..._storage.pool.state import pool_facts, pool_state
+from ..._system.certificate import certificate_days
 from .capabilities import capabilities_facts, version_text
-from .capacity import hardware_facts
-from .certificate import certificate_days
 
 _STATES = ("running", "paused", "saved", "stopped")
 

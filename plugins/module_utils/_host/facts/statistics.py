@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from ..._core.hypervisor import Hypervisor, libvirt_errors
+from ..._libvirt.capacity import hardware_facts
 from ..._vm.guest.rates import DISK_RATES, NIC_RATES, Counters, device_rates, sample_twice, total_rates
-from .capacity import hardware_facts
 
 _ALL_CPUS = -1  # VIR_NODE_CPU_STATS_ALL_CPUS
 _SECTOR = 512  # bytes, whatever the sector size of the device is

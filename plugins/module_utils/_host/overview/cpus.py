@@ -8,9 +8,9 @@ from __future__ import annotations
 from typing import Any
 
 from ..._core.hypervisor import Hypervisor
+from ..._domain.devices.disk import is_stateless
 from ..._libvirt.cpus import DEFAULT_PLATFORM, host_cpu, needed_cpu, platform_of, provided_features
-from ..._vm.lifecycle.state import VmState
-from ..._xml.domain.devices.disk import is_stateless
+from ..._vm.current.state import VmState
 from .sources import Sources
 from .vms import each_vm
 

@@ -9,15 +9,15 @@ import re
 from typing import Any
 
 from ..._core.hypervisor import Hypervisor
+from ..._libvirt.capacity import hardware_facts
 from ..._libvirt.maintenance import read_maintenance
 from ..._network.host.state import read_addresses, read_interfaces
 from ..._network.virtual.state import network_facts, network_state
+from ..._system.certificate import certificate_days, days_left
 from ..._system.files import read_text
 from ..._system.machine import memory
 from ..console.units import SERVICES, unit_file
 from ..facts.capabilities import capabilities_facts
-from ..facts.capacity import hardware_facts
-from ..facts.certificate import certificate_days, days_left
 from ..facts.state import software_facts
 from ..update.state import reboot_reasons
 from .sources import Sources

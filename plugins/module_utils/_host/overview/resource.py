@@ -12,11 +12,11 @@ from typing import Any
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.text import escape_surrogates
-from ..._ha.recovery.state import indexed_vms, obsolete_names
-from ..._ha.vms.member import read_member
+from ..._failover.member import read_member
 from ..._libvirt.record_store import read_settings, read_store
 from ..._vm.guest import statistics
 from ..._vm.lifecycle.usage import host_usage
+from ..._vm.recovery.state import indexed_vms, obsolete_names
 from ..facts import picture
 from ..facts.statistics import read_statistics
 from ..monitoring.history import pack

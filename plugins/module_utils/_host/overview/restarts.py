@@ -9,11 +9,11 @@ import re
 from typing import Any
 
 from ..._core.hypervisor import Hypervisor
+from ..._domain.desired_domain import DesiredDomain
+from ..._domain.devices.lookup import device_classes_in
+from ..._domain.properties.domain_properties import DomainProperties
+from ..._vm.current.state import VmState
 from ..._vm.lifecycle.live_update import plan_live, plan_pending_changes
-from ..._vm.lifecycle.state import VmState
-from ..._xml.domain.desired_domain import DesiredDomain
-from ..._xml.domain.devices.device import device_classes_in
-from ..._xml.domain.properties.domain_properties import DomainProperties
 
 
 def pending_changes(_host: Hypervisor, _domain: Any, state: VmState) -> list[str]:

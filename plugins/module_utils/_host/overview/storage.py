@@ -15,19 +15,19 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._libvirt.pool_types import DIRECTORIES, POOL_TYPES
+from ..._storage.contents.markers import is_marker
+from ..._storage.contents.pool_files import PoolFiles, read_pools
 from ..._storage.pool.state import pool_facts, pool_state
+from ..._storage.templates.library import DESCRIPTOR, IMAGE, all_templates
 from ..._storage.usage.identity import path_of
 from ..._storage.usage.image_names import read_mounts
 from ..._storage.usage.in_use import ImageUse, read_image_use
-from ..._storage.usage.markers import is_marker
-from ..._storage.usage.pool_files import PoolFiles, read_pools
-from ..._template.library.library import DESCRIPTOR, IMAGE, all_templates
 from ..._vm.backup.descent import is_other_copy
 from ..._vm.backup.store import histories_in
 from ..._vm.backup.target import target_directory
+from ..._vm.context.plan_context import PlanContext
+from ..._vm.current.state import VmState
 from ..._vm.guest.parallel import run_parallel
-from ..._vm.lifecycle.plan_context import PlanContext
-from ..._vm.lifecycle.state import VmState
 from ..._vm.lifecycle.usage import DISKS, Meter
 from ..._vm.trash.state import read_entries
 from ..facts.offer import is_shared_pool

@@ -16,18 +16,19 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt
 from ..._core.units import MIB
+from ..._domain.memory_sizes import MemorySize
+from ..._domain.properties.vcpus_memory import vcpus_of
 from ..._libvirt.domain_status import DomainStatus, all_statuses
 from ..._vm.console.state import has_screen, take_screenshot
+from ..._vm.current.facts import brief_facts
+from ..._vm.current.journal import interrupted_operations
+from ..._vm.current.snapshots import read_snapshots
+from ..._vm.current.state import VmState, read_domain
 from ..._vm.guest.addresses import addresses_of_all
 from ..._vm.guest.agent import Agent, NoAnswerError, text
 from ..._vm.guest.parallel import run_parallel
 from ..._vm.guest.status import Agents
 from ..._vm.guest.survey import ask_agents
-from ..._vm.lifecycle.facts import brief_facts
-from ..._vm.lifecycle.journal import interrupted_operations
-from ..._vm.lifecycle.snapshots import read_snapshots
-from ..._vm.lifecycle.state import VmState, read_domain
-from ..._xml.domain.properties.vcpus_memory import MemorySize, vcpus_of
 from .sources import Sources
 
 Facts = dict[str, Any]

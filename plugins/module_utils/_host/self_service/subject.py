@@ -10,13 +10,14 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, libvirt_errors, lookup_or_none
-from ..._storage.usage.trash import VM, pool_directories, read_parts
-from ..._vm.lifecycle.plan_context import PlanContext
-from ..._vm.lifecycle.snapshots import read_snapshots
-from ..._vm.lifecycle.state import config_of
-from ..._xml.domain.devices.disk import Disk
-from ..._xml.domain.metadata import read_metadata
-from ..._xml.domain.properties.vcpus_memory import memory_max_of, vcpus_of
+from ..._domain.devices.disk import Disk
+from ..._domain.memory_sizes import memory_max_of
+from ..._domain.metadata import read_metadata
+from ..._domain.properties.vcpus_memory import vcpus_of
+from ..._storage.contents.trash import VM, pool_directories, read_parts
+from ..._vm.context.plan_context import PlanContext
+from ..._vm.current.snapshots import read_snapshots
+from ..._vm.current.state import config_of
 
 _LABELS = ("owner", "project", "fleet", "tags", "metadata")
 # What connects a VM to storage, to networks, and to its host. These values do not change while the VM runs.

@@ -16,9 +16,9 @@ from ..._core.timeout import call_with_timeout
 from ..._core.units import MIB, format_size
 from ..._core.wait import wait_for
 from ..._libvirt.pool_types import POOL_TYPES
-from ..._storage.usage.state import all_volumes, try_refresh
-from ..._storage.usage.trash import MIN_FREE_PERCENT, directory_of, space_of
-from ..._storage.usage.volume_names import name_of
+from ..._storage.contents.state import all_volumes, try_refresh
+from ..._storage.contents.trash import MIN_FREE_PERCENT, directory_of, space_of
+from ..._storage.contents.volume_names import name_of
 from ..._vm.console.state import displays_of, take_screenshot
 from ..._vm.migration.spec import destination_uri
 from ..._xml.xml import parse_xml

@@ -20,15 +20,15 @@ from typing import Any
 
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, Run, connect, libvirt_errors
-from ..._ha.vms.records import keep_records, with_store
+from ..._failover.records import keep_records, with_store
 from ..._libvirt.backup_runs import marker_of
-from ..._storage.usage.gate import ImageInUse, delete_volumes, undefine_domain
-from ..._storage.usage.state import all_volumes, try_refresh
-from ..._storage.usage.volume_names import name_of
+from ..._storage.contents.state import all_volumes, try_refresh
+from ..._storage.contents.volume_names import name_of
+from ..._storage.gate.gate import ImageInUse, delete_volumes, undefine_domain
 from ..._system.files import deleted_files
 from ..._system.programs import PYTHON, program_file
 from ..._vm.backup.target_mount import forget_mount
-from ..._vm.lifecycle.migrated import forget_migrated
+from ..._vm.current.migrated import forget_migrated
 
 DIRECTORY = "/var/lib/kvmops-datacenter/selftest"
 BACKUPS = f"{DIRECTORY}/backups"

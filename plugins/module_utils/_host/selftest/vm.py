@@ -19,18 +19,18 @@ from ..._core.libs import libvirt
 from ..._core.module import timeout_option
 from ..._core.other_hosts import deletion_options
 from ..._core.plan import Outcome
-from ..._storage.usage.new_volumes import fill_volume
+from ..._domain.argument_spec import vm_arguments
+from ..._storage.gate.new_volumes import fill_volume
 from ..._vm.backup.resource import converge_backups
 from ..._vm.backup.spec import backup_options, read_spec
+from ..._vm.current.state import require_domain
 from ..._vm.disk_move.spec import disk_move_options
 from ..._vm.lifecycle.resource import converge_vms
-from ..._vm.lifecycle.spec import VmSpec
-from ..._vm.lifecycle.state import require_domain
 from ..._vm.migration.resource import converge_migrations
 from ..._vm.migration.spec import MigrationSpec, check_options, migration_options, migration_specs
+from ..._vm.options.spec import VmSpec
 from ..._vm.snapshot.resource import converge_snapshots
 from ..._vm.snapshot.spec import snapshot_options, snapshot_specs
-from ..._xml.domain.argument_spec import vm_arguments
 from ..._xml.xml import parse_xml
 from .guest import BOOT_SECTOR
 from .leftovers import BACKUPS, DIRECTORY, new_name, uuid_of

@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
 from ..._core.text import HIDDEN, to_json
-from ..._xml.domain.metadata import NAMESPACE
+from ..._domain.metadata import NAMESPACE
 from .scrub import SECRET_NAME, scrub, scrub_data
 
 _OWN = f"{{{NAMESPACE}}}"

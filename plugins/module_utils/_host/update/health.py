@@ -13,7 +13,7 @@ from typing import Any, Callable
 from ..._core.errors import KvmError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor, connect, libvirt_errors
 from ..._core.wait import wait_for
-from ..._ha.vms.standby import converge_standby
+from ..._failover.standby import converge_standby
 from ..check.report import check_host, check_options
 
 

@@ -11,7 +11,7 @@ from ipaddress import ip_address, ip_interface, ip_network
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
-from ..._ha.cluster.corosync import CONFIG, is_cluster, links_of, nodes_of, parse_config, quorum_address
+from ..._failover.corosync import CONFIG, is_cluster, links_of, nodes_of, parse_config, quorum_address
 from ..._system.commands import read_units
 from ..._system.files import read_text
 from ..._system.names import resolve

@@ -14,8 +14,8 @@ from typing import Any
 
 from ..._core.errors import ValidationError
 from ..._core.libs import etree
+from ..._domain.devices.interface_network import Rate, Tags, Trunk, Vlan, port_type
 from ..._xml.composite_fields import ElementList, Group
-from ..._xml.domain.devices.interface_network import Rate, Tags, Trunk, Vlan, port_type
 from ..._xml.field_types import Integer, PatternText, Text
 from ..._xml.fields import Element, Field
 from ..._xml.xml import Path, remove_all, remove_element

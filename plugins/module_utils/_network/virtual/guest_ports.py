@@ -17,8 +17,7 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, libvirt_errors, lookup_or_none
 from ..._core.libs import etree, libvirt
-from ..._libvirt.domains import running_domain_xml
-from ..._xml.domain.devices.interface_network import (
+from ..._domain.devices.interface_network import (
     UPDATE,
     is_on_linux_bridge,
     mac_of,
@@ -26,7 +25,8 @@ from ..._xml.domain.devices.interface_network import (
     setting_sources,
     with_inherited_vlan,
 )
-from ..._xml.domain.live_methods import LIVE
+from ..._domain.live_methods import LIVE
+from ..._libvirt.domains import running_domain_xml
 from ..._xml.xml import Path, parse_xml, remove_all, to_xml
 from .definition import LINUX_BRIDGE, Definition, bridge_of, mode_of, own_bridge
 from .host_interfaces import is_unplugged, mtu_of

@@ -12,7 +12,7 @@ from typing import Any
 
 from ..._core.errors import ValidationError
 from ..._core.plan import Change
-from ..._xml.domain.devices.interface_network import mac_of
+from ..._domain.devices.interface_network import mac_of
 from ..._xml.fields import format_value
 from ..._xml.xml import remove_all, to_xml
 from .changes import ADD, CHANGE, REMOVE, ConnectPorts, UpdateElement

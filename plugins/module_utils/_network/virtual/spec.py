@@ -14,7 +14,7 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.names import check_name
 from ..._core.options import argument
-from ..._xml.domain.custom_xml import EXTRA_XML, CustomXml
+from ..._domain.custom_xml import EXTRA_XML, CustomXml
 from ..._xml.field_types import Mac, PatternText
 from ..._xml.fields import PropertyChange
 from .addresses import ip_text, is_host_address

@@ -16,10 +16,11 @@ from urllib.parse import unquote_to_bytes, urlsplit
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.units import MIB
+from ..._core.urls import public_url
 from .digest_lines import DigestLine, content_lines, decode_text, parse_line
 from .fetch import read_url_header
 from .image import read_header
-from .image_ref import DIGEST_LENGTHS, Checksum, ChecksumList, ImageRef, public_url
+from .image_ref import DIGEST_LENGTHS, Checksum, ChecksumList, ImageRef
 
 _MAX_SIZE = 4 * MIB
 _CLEARSIGNED = b"-----BEGIN PGP SIGNED MESSAGE-----"

@@ -16,7 +16,8 @@ from urllib.error import HTTPError, URLError
 from ansible.module_utils.urls import open_url
 
 from ..._core.errors import KvmError, ValidationError, WaitTimeoutError
-from .image_ref import ImageRef, failure_reason, public_url, request_url
+from ..._core.urls import public_url
+from .image_ref import ImageRef, failure_reason, request_url
 from .scratch_space import ScratchSpace, require_space
 
 _CHUNK = 1024 * 1024

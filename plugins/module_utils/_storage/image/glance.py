@@ -17,8 +17,9 @@ from urllib.parse import parse_qs, quote, urlencode, urlsplit
 
 from ..._core.errors import ValidationError
 from ..._core.units import MIB
+from ..._core.urls import public_url
 from .fetch import read_url_header
-from .image_ref import DIGEST_LENGTHS, checked_token, public_url
+from .image_ref import DIGEST_LENGTHS, checked_token
 
 PREFIX = "glance:"
 _PAGE, _MAX_PAGES, _MAX_PAGE_SIZE = 200, 500, 16 * MIB

@@ -13,6 +13,7 @@ from urllib.parse import quote, urlsplit, urlunsplit
 
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
+from ..._core.urls import public_url
 from .digest_lines import ALGORITHMS
 from .image import capacity_of, digests_of, read_header
 
@@ -30,15 +31,6 @@ def module_args_option() -> dict[str, Any]:
     """Return the option by which an action plugin passes `to_module_args()` to its module."""
     types = {"path": "path", "size": "int", "format": "str", "capacity": "int", "sha256": "str"}
     return {"type": "dict", "options": {name: {"type": option_type} for name, option_type in types.items()}}
-
-
-def public_url(url: str) -> str:
-    """Return a URL without user, password and query, which can be secret."""
-    try:
-        parts = urlsplit(url)
-    except ValueError:
-        raise ValidationError("A URL has an invalid host; correct it, and percent-encode user and password.") from None
-    return urlunsplit((parts.scheme, parts.netloc.rpartition("@")[2], parts.path, "", ""))
 
 
 def request_url(url: str) -> str:

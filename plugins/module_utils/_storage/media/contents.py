@@ -15,7 +15,7 @@ from functools import partial
 
 from ..._core.hypervisor import Hypervisor
 from ..._libvirt.streams import download_part
-from ..usage.state import refresh_active_pools
+from ..contents.state import refresh_active_pools
 from .iso9660 import DESCRIPTORS_OFFSET, SECTOR, ReadFunction
 
 # Covers the descriptors, directories and short files of an image written by xorriso or genisoimage.

@@ -15,7 +15,8 @@ from ansible.module_utils.urls import open_url
 from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.timeout import call_with_timeout
-from ..image.image_ref import failure_reason, public_url, request_url
+from ..._core.urls import public_url
+from ..image.image_ref import failure_reason, request_url
 
 _CONTENT_RANGE = re.compile(r"bytes (\d+)-\d+/(\d+)")
 _PARTIAL, _RANGE_NOT_SATISFIABLE = 206, 416

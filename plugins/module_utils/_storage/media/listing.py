@@ -14,9 +14,9 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import NO_STORAGE_VOL, NO_SUPPORT, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt
-from ..image.image_ref import public_url
+from ..._core.urls import public_url
+from ..contents.state import VolumeState, active_pools, default_if_stopped, described_volume, listed_volumes, refresh
 from ..osinfo.media import OsMedium, identify_medium
-from ..usage.state import VolumeState, active_pools, default_if_stopped, described_volume, listed_volumes, refresh
 from .iso9660 import IsoImage
 from .readers import Medium, at_path, at_url, in_volume
 

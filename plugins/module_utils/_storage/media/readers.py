@@ -15,8 +15,8 @@ from typing import Any
 from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor, libvirt_errors
+from ..._core.urls import public_url
 from ..._libvirt.streams import download_part
-from ..image.image_ref import public_url
 from .http_range import read_range, require_http_url
 from .iso9660 import DESCRIPTORS_OFFSET, DESCRIPTORS_SIZE, IsoImage, read_iso
 

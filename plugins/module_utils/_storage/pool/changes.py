@@ -16,7 +16,7 @@ from ..._core.plan import Change, PlanEntry
 from ..._libvirt.objects import inactive_xml
 from ..._xml.fields import PropertyChange
 from ..._xml.xml import parse_xml, to_xml
-from ..usage.gate import unused
+from ..gate.gate import unused
 from .definition import PoolSource, PoolTarget
 from .state import POOLS
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Plan, Resource
-from ..usage.state import refresh
+from ..contents.state import refresh
 from ..usage.users import pool_in_use_by, pool_referrers
 from .backends import require_backend
 from .plan import definition_changes, plan_pool

@@ -23,13 +23,13 @@ from ..._libvirt.qemu_user import qemu_user
 from ..._libvirt.record_store import RECORDS
 from ..._libvirt.streams import download_bytes
 from ..._xml.xml import parse_xml, to_xml
-from ..usage.changes import volume_xml
-from ..usage.gate import delete_volumes
-from ..usage.markers import MARKER_BYTES, PROBE
-from ..usage.new_volumes import create_volume, fill_volume
-from ..usage.state import active_pools, refresh
-from ..usage.trash import TRASH
-from ..usage.volume_names import listed_names
+from ..contents.markers import MARKER_BYTES, PROBE
+from ..contents.state import active_pools, refresh
+from ..contents.trash import TRASH
+from ..contents.volume_names import listed_names
+from ..gate.gate import delete_volumes
+from ..gate.new_volumes import create_volume, fill_volume
+from ..volume.changes import volume_xml
 
 # Older probes, in seconds, were left by interrupted runs.
 _STALE_AFTER = 600

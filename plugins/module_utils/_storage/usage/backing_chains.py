@@ -18,9 +18,9 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import etree
-from ..._xml.domain.devices.disk import source_at, source_of
+from ..._domain.devices.disk import source_at, source_of
 from ..._xml.xml import parse_xml
-from .image_links import backing_of
+from ..contents.image_links import backing_of
 
 # The usual suffixes of qcow2 images that the profile of virt-aa-helper allows in all directories.
 _READABLE = (".qcow2", ".img")

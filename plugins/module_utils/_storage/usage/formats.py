@@ -20,8 +20,8 @@ from urllib.parse import urlsplit
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._libvirt.domains import all_domain_xml
+from ..contents.state import VolumeState, described_volume
 from .identity import Identities, path_of
-from .state import VolumeState, described_volume
 
 _ATTRIBUTE = "user.kvmops.format"
 # Only this collection creates volumes with this suffix, always as qcow2.

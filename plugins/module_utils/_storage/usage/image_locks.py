@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from hashlib import sha256
 
-from .file_modes import writable_by_owner
+from ..contents.file_modes import writable_by_owner
 
 # Byte range that QEMU and virtlockd lock. Source:
 # https://gitlab.com/qemu-project/qemu/-/blob/master/block/file-posix.c.

@@ -21,14 +21,14 @@ from ..._core.libs import libvirt
 from ..._libvirt.cluster_records import recorded_vms
 from ..._libvirt.domains import iter_domain_xml
 from ..._xml.xml import parse_xml
+from ..contents.image_links import STANDALONE_FORMATS, Link, links_of
+from ..contents.pool_files import PoolFiles, read_pools
+from ..contents.state import described_volume
+from ..contents.trash import TRASH
 from .formats import recorded_format
 from .identity import Identities
-from .image_links import STANDALONE_FORMATS, Link, links_of
 from .image_locks import is_open_elsewhere
 from .named_images import Location, NamedDisk, NamedImages, named_images
-from .pool_files import PoolFiles, read_pools
-from .state import described_volume
-from .trash import TRASH
 
 OPEN_ELSEWHERE = "another program that has it open, such as a VM on another host"
 

@@ -17,11 +17,11 @@ from typing import Any
 from ..._core.hypervisor import Hypervisor
 from ..._libvirt.pool_types import DIRECTORIES
 from ..._xml.xml import parse_xml
+from ..contents.pool_files import images_in
+from ..contents.state import active_pools, default_if_stopped
 from .identity import path_of
 from .in_use import image_use
 from .named_images import Location
-from .pool_files import images_in
-from .state import active_pools, default_if_stopped
 
 _ATTRIBUTE = "user.kvmops.kept"
 

@@ -11,7 +11,7 @@ from copy import deepcopy
 from typing import Any
 
 from ..._core.dataclass import dataclass
-from ..._xml.domain.metadata import NAMESPACE
+from ..._domain.metadata import NAMESPACE
 from ..._xml.xml import texts_in
 
 # A path as the complete value, or in QEMU command-line arguments: "file=/a/b,format=raw".

@@ -11,8 +11,8 @@ from collections.abc import Sequence
 
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
+from ..contents.trash import TRASH, Part, pool_directories, read_parts
 from .in_use import OPEN_ELSEWHERE, ImageUse, Use, image_use, read_image_use
-from .trash import TRASH, Part, pool_directories, read_parts
 
 _CURE = "replace it there with a copy outside of the trash, or detach it"
 _LOCK_ATTEMPTS, _MAX_PAUSE_SECONDS = 6, 0.3

@@ -9,9 +9,9 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._libvirt.domains import all_domain_xml, running_domain_xml
+from ..contents.state import active_pools, all_volumes, refresh_active_pools, volumes_in
 from .identity import Identities
 from .in_use import image_use
-from .state import active_pools, all_volumes, refresh_active_pools, volumes_in
 
 
 def volume_in_use_by(host: Hypervisor, path: str) -> list[str]:

@@ -19,7 +19,7 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
 from ..._core.units import MIB, format_size
 from ..._libvirt.streams import download_file
-from ..usage.changes import reported_size, require_volume
+from .changes import reported_size, require_volume
 
 
 @dataclass(frozen=True)

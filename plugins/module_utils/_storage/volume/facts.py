@@ -9,8 +9,8 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._core.units import format_size
+from ..contents.state import VolumeState, read_volume
 from ..usage.formats import confirmed_format
-from ..usage.state import VolumeState, read_volume
 from .spec import VolumeRef, VolumeSpec
 
 

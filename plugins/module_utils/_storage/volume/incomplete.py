@@ -15,9 +15,9 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Room
-from ..usage.changes import marked_incomplete
-from ..usage.markers import INCOMPLETE, UNFINISHED, is_marker, marker_name
-from ..usage.state import volume_state
+from ..contents.markers import INCOMPLETE, UNFINISHED, is_marker, marker_name
+from ..contents.state import volume_state
+from .changes import marked_incomplete
 
 
 def check_no_marker(name: str) -> None:

@@ -9,10 +9,10 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Callable
 
 from ..._core.hypervisor import Hypervisor
-from ..._template.library.library import Template, templates_of
+from ..contents.state import VolumeState, active_pools, active_volumes, chain, default_if_stopped
+from ..templates.library import Template, templates_of
 from ..usage.formats import confirmed_format
 from ..usage.in_use import image_use
-from ..usage.state import VolumeState, active_pools, active_volumes, chain, default_if_stopped
 from .facts import volume_facts
 from .spec import VolumeRef
 

@@ -8,14 +8,14 @@ from __future__ import annotations
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.plan import Change, Plan
 from ..._core.units import MIB, format_size
+from ..._libvirt.preallocation import ALLOCATES_ALL, check_preallocation
+from ..contents.markers import marker_name
+from ..contents.pool_volumes import check_resize_support, check_volume_support, default_format
+from ..contents.state import Backing, VolumeState
 from ..image.image_ref import ImageRef
-from ..image.preallocation import ALLOCATES_ALL, check_preallocation
-from ..usage.changes import AT_ONCE, CreateVolume, DeleteVolume, ResizeVolume, UploadVolume
-from ..usage.cloning import CloneVolume
 from ..usage.formats import opened_as
-from ..usage.markers import marker_name
-from ..usage.pool_volumes import check_resize_support, check_volume_support, default_format
-from ..usage.state import Backing, VolumeState
+from .changes import AT_ONCE, CreateVolume, DeleteVolume, ResizeVolume, UploadVolume
+from .cloning import CloneVolume
 from .download import Destination, DownloadVolume
 from .incomplete import WithIncompleteMarker, check_no_marker
 from .plan_context import VolumeContext

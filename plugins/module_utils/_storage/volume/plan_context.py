@@ -14,20 +14,20 @@ from ..._core.hypervisor import NO_SECRET, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt
 from ..._libvirt.pool_types import PoolType
 from ..._libvirt.streams import sha256_of_volume
+from ..contents.pool_volumes import type_of_pool
+from ..contents.state import VolumeState, assumed_volume, find_volume, is_assumed, pool_free, read_volume, volume_state
 from ..image.image_ref import ImageRef
-from ..usage.changes import secret_key
 from ..usage.formats import known_format, opened_as, read_as
 from ..usage.in_use import image_use
-from ..usage.pool_volumes import type_of_pool
-from ..usage.state import VolumeState, assumed_volume, find_volume, is_assumed, pool_free, read_volume, volume_state
 from ..usage.users import disk_of_running, owner_of, writer_of
+from .changes import secret_key
 from .download import Destination
 from .incomplete import is_incomplete
 from .sparsify import incomplete_copies
 from .spec import FORMATS, VolumeSpec
 
 if TYPE_CHECKING:
-    from ..usage.measuring import Measure
+    from ..blocks.measuring import Measure
 
 # Part of the names of template volumes. Other volumes are not looked up in the template library.
 _TEMPLATE_INFIX = ".template."
@@ -121,7 +121,7 @@ def _read_measure(host: Hypervisor, spec: VolumeSpec, current: VolumeState) -> M
     """Return the allocated and required space of a volume, or None if sparsify is not requested or not supported."""
     if not spec.sparsify or current.guessed or current.backing or current.format not in FORMATS:
         return None
-    from ..usage import measuring
+    from ..blocks import measuring
 
     return measuring.measure(host, f"Volume '{spec.ref}'", current.path, current.format)
 
@@ -137,7 +137,7 @@ def _users(host: Hypervisor, current: VolumeState) -> list[str]:
 
 def _templates(host: Hypervisor, current: VolumeState) -> list[str]:
     """Return the templates with this volume as their image, descriptor, or installation medium."""
-    from ..._template.library import library
+    from ..templates import library
 
     if current.format == _ISO_FORMAT:
         medium = {"pool": current.pool, "volume": current.name}

@@ -8,8 +8,8 @@ from __future__ import annotations
 from ..._core.errors import NotFoundError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Plan, Resource
+from ..contents.state import read_volume
 from ..usage.formats import confirmed_format
-from ..usage.state import read_volume
 from .download import DownloadVolume
 from .facts import read_facts
 from .plan import plan_volume

@@ -16,14 +16,14 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
 from ..._core.units import MIB, format_size
-from ..usage.changes import require_volume, volume_xml
-from ..usage.gate import delete_volumes, unused
-from ..usage.measuring import Measure, qemu_img
-from ..usage.new_volumes import convert_into, create_volume
-from ..usage.state import read_volume, refresh, volume_state
-from ..usage.trash_changes import make_room
+from ..blocks.measuring import Measure, qemu_img
+from ..contents.state import read_volume, refresh, volume_state
+from ..contents.volume_names import listed_names
+from ..gate.gate import delete_volumes, unused
+from ..gate.new_volumes import convert_into, create_volume
+from ..gate.trash_changes import make_room
 from ..usage.users import volume_in_use_by
-from ..usage.volume_names import listed_names
+from .changes import require_volume, volume_xml
 
 _PLACEHOLDER_BYTES = 512
 

@@ -13,9 +13,9 @@ from ..._core.errors import ValidationError
 from ..._core.names import check_name
 from ..._core.other_hosts import deletion_options
 from ..._core.units import parse_size
+from ..._libvirt.preallocation import PREALLOCATIONS
 from ..image.image import file_format
 from ..image.image_ref import Checksum, ImageRef, module_args_option
-from ..image.preallocation import PREALLOCATIONS
 from .download import Destination
 from .wiping import WIPES
 

@@ -14,8 +14,8 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import Change
-from ..usage.gate import unused
-from ..usage.state import find_volume
+from ..contents.state import find_volume
+from ..gate.gate import unused
 
 # virStorageVolWipeAlgorithm, https://libvirt.org/html/libvirt-libvirt-storage.html. The numbers are literal, because
 # this table is also used without the library. The algorithm "trim" is not included, because it does not write any data.

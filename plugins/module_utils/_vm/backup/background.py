@@ -13,8 +13,8 @@ from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import contextmanager, suppress
 
 from ..._core.hypervisor import Hypervisor
-from ..._storage.usage.layered_image import path_to
-from ..._storage.usage.new_volumes import ENDS_WITH_RUN
+from ..._storage.blocks.layered_image import path_to
+from ..._storage.gate.new_volumes import ENDS_WITH_RUN
 
 # The first line of the output is the ID of the process.
 _REDIRECTED = ("sh", "-c", 'exec >>"$0" 2>&1 </dev/null; echo $$; exec "$@"')

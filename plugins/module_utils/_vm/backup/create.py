@@ -29,12 +29,12 @@ from ..._core.progress import Report
 from ..._core.text import printable
 from ..._libvirt.backup_runs import MARKERS, marker_of
 from ..._libvirt.record_store import domain_with
-from ..._storage.usage.bitmaps import QCOW2_DISKS, bitmaps_of
-from ..._storage.usage.gate import ImageInUse
-from ..._storage.usage.layered_image import image_name, key_arguments
+from ..._storage.blocks.bitmaps import QCOW2_DISKS, bitmaps_of
+from ..._storage.blocks.layered_image import image_name, key_arguments
+from ..._storage.gate.gate import ImageInUse
 from ..._xml.xml import parse_xml
 from ..clone.source import frozen_if_possible
-from ..lifecycle.state import require_domain
+from ..current.state import require_domain
 from ..snapshot.freeze import FrozenTime, is_frozen
 from .definition import saved_definition, saved_payloads, saved_state
 from .descent_changes import continue_line

@@ -20,14 +20,14 @@ from typing import Any
 from ..._core.errors import DamagedError, KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import etree
+from ..._domain.devices.disk import seed_disk
+from ..._domain.ignition import edit_ignition, ignition_path
+from ..._domain.metadata import VmMetadata, edit_metadata, read_metadata
 from ..._storage.image.image import QCOW2_MAGIC
 from ..._storage.usage.identity import path_of
-from ..._xml.domain.devices.disk import seed_disk
-from ..._xml.domain.ignition import edit_ignition, ignition_path
-from ..._xml.domain.metadata import VmMetadata, edit_metadata, read_metadata
 from ..._xml.xml import parse_xml, remove_all, remove_element, to_xml
-from ..lifecycle.state_files import TPM_STATE, read_state_files, variables_file, variables_for
-from ..lifecycle.volume_names import generated_for
+from ..current.state_files import TPM_STATE, read_state_files, variables_file, variables_for
+from ..devices.volume_names import generated_for
 from .manifest import DOMAIN, IGNITION, MAX_FILE, SEED, TPM_FILES, VARIABLES
 from .store import is_plain_image
 

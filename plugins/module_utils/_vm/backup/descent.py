@@ -25,12 +25,12 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import DamagedError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.text import printable
+from ..._domain.metadata import timestamp
 from ..._libvirt.domain_status import status_of
 from ..._libvirt.record_store import domain_with
 from ..._storage.usage.identity import Identities
 from ..._storage.usage.named_images import named_images
-from ..._xml.domain.metadata import timestamp
-from ..lifecycle.state import VmState, read_domain
+from ..current.state import VmState, read_domain
 from .manifest import STOPPED, Manifest
 from .store import LINE, History
 

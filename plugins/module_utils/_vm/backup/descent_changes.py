@@ -15,8 +15,8 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
 from ..._core.plan import Change, PlanEntry
 from ..._core.text import printable, to_json
-from ..._ha.vms.records import keep_records
-from ..lifecycle.changes import SetMetadata
+from ..._failover.records import keep_records
+from ..changes.config import SetMetadata
 from .descent import FORMAT, continued, read_line
 from .sources import require_vm
 from .store import LINE, History

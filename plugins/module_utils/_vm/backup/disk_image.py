@@ -13,8 +13,8 @@ from typing import BinaryIO
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.progress import Report
-from ..._storage.usage.layered_image import Layer, image_name, key_arguments, key_id, path_to
-from ..._storage.usage.new_volumes import ENDS_WITH_RUN
+from ..._storage.blocks.layered_image import Layer, image_name, key_arguments, key_id, path_to
+from ..._storage.gate.new_volumes import ENDS_WITH_RUN
 from .image_writer import write_image
 from .manifest import File
 from .progress import Meter

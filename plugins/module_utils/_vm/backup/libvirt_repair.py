@@ -16,7 +16,7 @@ from ..._core.libs import libvirt
 from ..._core.locks import lock_vms
 from ..._core.plan import Change, Outcome, Plan, Resource, converge
 from ..._system.files import WriteFile
-from ..lifecycle.state import require_domain
+from ..current.state import require_domain
 from .job import remove_job
 from .libvirt_status import daemon_name, has_job, repaired_status, status_file, status_problem
 from .spec import BackupSpec

@@ -22,9 +22,9 @@ from typing import Any
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor, Run, connect, libvirt_errors
 from ..._core.text import printable
+from ..._domain.metadata import read_metadata
 from ..._libvirt.domains import all_domain_xml
-from ..._xml.domain.metadata import read_metadata
-from ..lifecycle import journal
+from ..current import journal
 from .policy import Policy, policies_of, task_options
 from .resource import converge_backups
 from .spec import spec_on

@@ -20,9 +20,9 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
 from ..._core.plan import Change, Outcome, Plan, Resource, converge
 from ..._core.progress import Report
-from ..._ha.vms.operation import with_cluster
-from ..lifecycle import journal
-from ..lifecycle.state import VmState
+from ..._failover.coordination import with_cluster
+from ..current import journal
+from ..current.state import VmState
 from .changes import ProtectBackup, verify_backups
 from .create import CreateBackup, created_backups, next_id, remove_abandoned
 from .descent import Line, OtherCopyError, continued, local_line, read_line

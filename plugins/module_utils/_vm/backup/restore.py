@@ -15,34 +15,34 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
 from ..._core.progress import Report
 from ..._core.text import printable
-from ..._ha.vms.operation import Operation
+from ..._domain.devices.disk import seed_disk, source_of
+from ..._domain.devices.interface import mac_for, mac_of
+from ..._domain.metadata import edit_metadata, keep_administration, timestamp
+from ..._failover.operation import Operation
 from ..._libvirt.backup_runs import foreign_checkpoints
 from ..._libvirt.domain_status import status_of
 from ..._libvirt.record_store import domain_with
-from ..._storage.usage.changes import AT_ONCE, DeleteVolume
-from ..._template.library.library import IMAGE
-from ..._xml.domain.devices.disk import seed_disk, source_of
-from ..._xml.domain.devices.interface import mac_for, mac_of
-from ..._xml.domain.metadata import edit_metadata, keep_administration, timestamp
+from ..._storage.templates.library import IMAGE
+from ..._storage.volume.changes import AT_ONCE, DeleteVolume
 from ..._xml.xml import remove_all, remove_element, to_xml
+from ..changes.config import DefineVm, SetAutostart, SetMetadata
+from ..changes.power import PowerOff, Start, plan_power
 from ..clone.definition import clone_definition, set_macs
-from ..lifecycle import journal
-from ..lifecycle.changes import DefineVm, SetAutostart, SetMetadata
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.migrated import migrated_to
+from ..current.original_images import read_originals, write_originals
+from ..current.state import VmState, read_domain, require_domain
+from ..current.state_files import has_state_files
+from ..devices.disks import volume_of
+from ..devices.guest_payloads import payload_paths
+from ..devices.image_conflicts import check_image_conflicts
+from ..devices.macs import free_mac
+from ..devices.nic_traffic import plan_traffic
+from ..devices.volume_names import generated_for
 from ..lifecycle.create import without_disks
-from ..lifecycle.disks import volume_of
-from ..lifecycle.guest_payloads import payload_paths
-from ..lifecycle.image_conflicts import check_image_conflicts
-from ..lifecycle.macs import free_mac
-from ..lifecycle.migrated import migrated_to
-from ..lifecycle.nic_traffic import plan_traffic
-from ..lifecycle.original_images import read_originals, write_originals
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.power import PowerOff, Start, plan_power
 from ..lifecycle.recovery import plan_recovery
-from ..lifecycle.spec import VmSpec, check_vm_name
-from ..lifecycle.state import VmState, read_domain, require_domain
-from ..lifecycle.state_files import has_state_files
-from ..lifecycle.volume_names import generated_for
+from ..options.spec import VmSpec, check_vm_name
 from .definition import (
     adopt_from_present,
     eject_media,

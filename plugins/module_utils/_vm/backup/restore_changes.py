@@ -20,22 +20,22 @@ from ..._core.plan import Change, Room
 from ..._core.progress import Report
 from ..._core.text import printable
 from ..._core.units import format_size
-from ..._storage.usage.changes import CreateVolume, require_volume
+from ..._domain.metadata import read_metadata
+from ..._storage.blocks.layered_image import Layer, image_name, key_arguments, path_to
+from ..._storage.contents.trash import VOLUME, Deletion
+from ..._storage.gate.gate import attaching, delete_volumes, trash_volumes
+from ..._storage.gate.trash_changes import make_room
 from ..._storage.usage.formats import record_formats
-from ..._storage.usage.gate import attaching, delete_volumes, trash_volumes
-from ..._storage.usage.layered_image import Layer, image_name, key_arguments, path_to
-from ..._storage.usage.trash import VOLUME, Deletion
-from ..._storage.usage.trash_changes import make_room
-from ..._xml.domain.metadata import read_metadata
+from ..._storage.volume.changes import CreateVolume, require_volume
 from ..._xml.xml import parse_xml, to_xml
+from ..changes.config import set_journal, unlist_foreign_volumes
+from ..changes.power import power_off
+from ..current import journal
+from ..current.migrated import forget_migrated
+from ..current.state import config_of, require_domain
+from ..current.state_files import read_state_files, write_state_files
 from ..guest.addresses import agent_responds
 from ..guest.waiting import GuestWait
-from ..lifecycle import journal
-from ..lifecycle.changes import set_journal, unlist_foreign_volumes
-from ..lifecycle.migrated import forget_migrated
-from ..lifecycle.power import power_off
-from ..lifecycle.state import config_of, require_domain
-from ..lifecycle.state_files import read_state_files, write_state_files
 from ..snapshot.state_archive import write_state
 from .background import in_background
 from .changes import verify_file

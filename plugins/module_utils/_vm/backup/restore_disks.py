@@ -19,21 +19,21 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.libs import etree
 from ..._core.plan import Change
 from ..._core.progress import Report
+from ..._domain.devices.device import DeviceSpec
+from ..._domain.devices.disk import Disk, free_target, new_seed, provide_controller, source_at, source_of, target_of
+from ..._domain.ignition import edit_ignition
 from ..._libvirt.secret_reference import secret_key
-from ..._storage.usage.changes import WriteVolume
-from ..._storage.usage.layered_image import Layer, image_name, key_arguments, passphrase_of, path_to
-from ..._storage.usage.markers import is_marker
-from ..._template.library.library import DESCRIPTOR, IMAGE
-from ..._xml.domain.devices.device import DeviceSpec
-from ..._xml.domain.devices.disk import Disk, free_target, new_seed, provide_controller, source_at, source_of, target_of
-from ..._xml.domain.ignition import edit_ignition
+from ..._storage.blocks.layered_image import Layer, image_name, key_arguments, passphrase_of, path_to
+from ..._storage.contents.markers import is_marker
+from ..._storage.templates.library import DESCRIPTOR, IMAGE
+from ..._storage.volume.changes import WriteVolume
 from ..._xml.xml import Path, insert_after_siblings, remove_all
-from ..lifecycle.disk_backends import MIN_FREE_BYTES, ProvisionedDisk, new_volume_directory
-from ..lifecycle.disks import DEFAULT_POOL, check_space, volume_of
-from ..lifecycle.original_images import stem_of
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.recommended import disk_settings
-from ..lifecycle.volume_names import generated_for, is_taken
+from ..context.plan_context import PlanContext
+from ..current.original_images import stem_of
+from ..devices.disk_backends import MIN_FREE_BYTES, ProvisionedDisk, new_volume_directory
+from ..devices.disks import DEFAULT_POOL, check_space, volume_of
+from ..devices.volume_names import generated_for, is_taken
+from ..options.recommended import disk_settings
 from .manifest import IGNITION, SEED, Manifest, SavedDisk
 from .restore_changes import RestoreDisk
 from .same_disks import image_names, own_layers

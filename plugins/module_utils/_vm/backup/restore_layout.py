@@ -10,7 +10,7 @@ from functools import cached_property
 from typing import Any
 
 from ..._core.errors import DamagedError, ValidationError
-from ..._xml.domain.devices.disk import Disk, source_of, target_of
+from ..._domain.devices.disk import Disk, source_of, target_of
 from ..._xml.xml import remove_element
 from .definition import read_definition
 from .manifest import DOMAIN, Manifest, SavedDisk

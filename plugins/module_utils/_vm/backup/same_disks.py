@@ -12,11 +12,11 @@ import os
 import re
 from typing import Any
 
-from ..._template.library.library import IMAGE
-from ..._xml.domain.devices.device import has_user_alias
-from ..._xml.domain.devices.disk import Disk, source_of, target_of
-from ..._xml.domain.metadata import read_metadata
-from ..lifecycle.original_images import read_originals, stem_of
+from ..._domain.devices.device import has_user_alias
+from ..._domain.devices.disk import Disk, source_of, target_of
+from ..._domain.metadata import read_metadata
+from ..._storage.templates.library import IMAGE
+from ..current.original_images import read_originals, stem_of
 from ..snapshot.layers import layers_of
 from .sources import data_disks
 

@@ -17,7 +17,7 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.text import printable
 from ..._core.units import parse_size
-from ..lifecycle.spec import check_vm_name
+from ..options.spec import check_vm_name
 from ..snapshot.spec import parse_age
 from .manifest import ID, MAX_CHAIN
 from .retention import PERIODS

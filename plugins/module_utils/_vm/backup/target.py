@@ -17,10 +17,10 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.text import printable
 from ..._libvirt.backup_runs import PREFIX, was_backed_up
-from ..._storage.usage.bitmaps import QCOW2_DISKS, bitmaps_of, has_bitmaps
+from ..._storage.blocks.bitmaps import QCOW2_DISKS, bitmaps_of, has_bitmaps
+from ..._storage.blocks.layered_image import layer_of
+from ..._storage.contents.trash import directory_of
 from ..._storage.usage.image_names import read_mounts
-from ..._storage.usage.layered_image import layer_of
-from ..._storage.usage.trash import directory_of
 from ..._system.files import read_text
 from ..._xml.xml import parse_xml
 from .store import histories_in

@@ -17,7 +17,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.units import GIB, MIB
-from ..._storage.usage.layered_image import Layer, image_name, path_to
+from ..._storage.blocks.layered_image import Layer, image_name, path_to
 from .sources import Choice
 from .store import History
 from .transfer import CLUSTER, Export, Part, served

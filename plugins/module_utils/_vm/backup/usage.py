@@ -10,7 +10,7 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Outcome
-from ..lifecycle.changes import DefineVm
+from ..changes.config import DefineVm
 from ..lifecycle.usage import host_usage
 from .restore_changes import DefineRestored
 

@@ -21,7 +21,7 @@ from ..._core.errors import DamagedError, KvmError
 from ..._core.hypervisor import Hypervisor, libvirt_errors
 from ..._core.text import printable, to_json
 from ..._core.timeout import call_with_timeout
-from ..._storage.usage.gate import ImageInUse, unused
+from ..._storage.gate.gate import ImageInUse, unused
 from ..._storage.usage.in_use import ImageUse, read_image_use
 from .descent import own_hostname
 from .manifest import ID

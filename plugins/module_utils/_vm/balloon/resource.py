@@ -18,14 +18,14 @@ from ..._core.locks import lock_vms
 from ..._core.plan import Change, Outcome, Plan, Resource, converge
 from ..._core.units import KIB, MIB, format_size, parse_size
 from ..._core.wait import wait_for
-from ..._host.facts.capacity import hardware_facts
+from ..._domain.live_methods import LIVE
+from ..._domain.memory_sizes import memory_of
+from ..._libvirt.capacity import hardware_facts
 from ..._libvirt.domain_status import status_of
-from ..._xml.domain.live_methods import LIVE
-from ..._xml.domain.properties.vcpus_memory import memory_of
-from ..lifecycle.ballooned import FIELD, ForgetBallooning, ballooned_from
-from ..lifecycle.changes import write_metadata
-from ..lifecycle.journal import interrupted_operations
-from ..lifecycle.state import VmState, read_domain, require_domain
+from ..changes.ballooned import FIELD, ForgetBallooning, ballooned_from
+from ..changes.config import write_metadata
+from ..current.journal import interrupted_operations
+from ..current.state import VmState, read_domain, require_domain
 from .sizes import Guest, free_limit, new_sizes
 
 _SECONDS, _PARALLEL = 20, 16

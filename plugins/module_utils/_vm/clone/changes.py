@@ -17,21 +17,21 @@ from ..._core.libs import etree, libvirt
 from ..._core.plan import Change, Plan, PlanEntry, Room
 from ..._core.units import format_size
 from ..._core.wait import wait_for
+from ..._domain.devices.disk import source_at, source_of
 from ..._libvirt.backup_runs import interrupt_backup
 from ..._libvirt.domain_status import status_of
+from ..._storage.contents.state import Backing
+from ..._storage.gate.new_volumes import ENDS_WITH_RUN, back_up_into, convert_into
+from ..._storage.gate.trash_changes import make_room
 from ..._storage.usage.backing_chains import complete_chains
-from ..._storage.usage.changes import CreateVolume, ResizeVolume, require_volume
 from ..._storage.usage.image_names import mount_of, read_mounts
-from ..._storage.usage.new_volumes import ENDS_WITH_RUN, back_up_into, convert_into
-from ..._storage.usage.state import Backing
-from ..._storage.usage.trash_changes import make_room
-from ..._xml.domain.devices.disk import source_at, source_of
+from ..._storage.volume.changes import CreateVolume, ResizeVolume, require_volume
 from ..._xml.xml import parse_xml, to_xml
-from ..lifecycle.backup_job import AbortBackup, backup_targets, wait_until_closed
-from ..lifecycle.changes import DefineVm, unlist_foreign_volumes
-from ..lifecycle.snapshots import Snapshot
-from ..lifecycle.state import config_of, read_domain, require_domain
-from ..lifecycle.state_files import copy_variables
+from ..changes.backup_job import AbortBackup, backup_targets, wait_until_closed
+from ..changes.config import DefineVm, unlist_foreign_volumes
+from ..current.snapshots import Snapshot
+from ..current.state import config_of, read_domain, require_domain
+from ..current.state_files import copy_variables
 from ..snapshot.layers import add_overlay, copy_image, overlay_source
 from .images import SourceImage, disks_with_data, read_closed, read_image
 from .source import frozen_if_possible, on_source, snapshot_plan

@@ -9,13 +9,13 @@ from collections.abc import Callable, Iterator
 from copy import deepcopy
 from typing import Any
 
-from ..._xml.domain.devices.disk import seed_disk, source_of
-from ..._xml.domain.devices.interface import Interface, mac_of
-from ..._xml.domain.ignition import edit_ignition
-from ..._xml.domain.metadata import edit_metadata, read_metadata
+from ..._domain.devices.disk import seed_disk, source_of
+from ..._domain.devices.interface import Interface, mac_of
+from ..._domain.ignition import edit_ignition
+from ..._domain.metadata import edit_metadata, read_metadata
 from ..._xml.xml import Path, remove_all, remove_element
-from ..lifecycle.nics import read_fixed
-from ..lifecycle.state_files import set_variables_file, variables_file, variables_for
+from ..context.fixed_addresses import read_fixed
+from ..current.state_files import set_variables_file, variables_file, variables_for
 
 # The metadata that a clone inherits. Other fields tie a VM to a fleet, a user, or an operation.
 _INHERITED = ("template", "template_version", "project", "tags", "extra_xml", "memory_min")

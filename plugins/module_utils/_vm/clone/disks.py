@@ -14,16 +14,16 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
 from ..._core.units import KIB, format_size
+from ..._domain.devices.device import DeviceSpec
+from ..._domain.devices.disk import Disk, image_source, preallocation, source_element, target_of
 from ..._storage.usage.identity import path_of
-from ..._xml.domain.devices.device import DeviceSpec
-from ..._xml.domain.devices.disk import Disk, image_source, preallocation, source_element, target_of
 from ..._xml.xml import Path, remove_all, remove_element
-from ..lifecycle.disk_backends import MIN_FREE_BYTES, DiskRequest, ProvisionedDisk, new_volume
-from ..lifecycle.disks import DEFAULT_POOL, check_free_name, check_space, listed_volume, provision, volume_at
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.recommended import disk_settings
-from ..lifecycle.spec import VmSpec
-from ..lifecycle.state import VmState
+from ..context.plan_context import PlanContext
+from ..current.state import VmState
+from ..devices.disk_backends import MIN_FREE_BYTES, DiskRequest, ProvisionedDisk, new_volume
+from ..devices.disks import DEFAULT_POOL, check_free_name, check_space, listed_volume, provision, volume_at
+from ..options.recommended import disk_settings
+from ..options.spec import VmSpec
 from ..snapshot.layers import add_overlay, encryption_of, overlay_source
 from .changes import DiskCopy
 from .images import SourceImage, disks_with_data, needs_qemu, open_disk, read_image

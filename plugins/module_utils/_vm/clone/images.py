@@ -13,9 +13,9 @@ from typing import Any
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
+from ..._domain.devices.disk import format_of, source_of, target_of, written_disks
 from ..._storage.usage.identity import Identities, path_of
-from ..._xml.domain.devices.disk import format_of, source_of, target_of, written_disks
-from ..lifecycle.state import VmState
+from ..current.state import VmState
 from ..snapshot.layers import encryption_of, layers_of
 
 

@@ -14,28 +14,29 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
+from ..._domain.desired_domain import DesiredDomain
+from ..._domain.devices.disk import seed_disk
+from ..._domain.devices.interface import Interface, mac_for
+from ..._domain.ignition import ignition_path
+from ..._domain.metadata import edit_metadata
 from ..._libvirt.domain_status import status_of
 from ..._storage.usage.identity import path_of
-from ..._xml.domain.desired_domain import DesiredDomain
-from ..._xml.domain.devices.disk import seed_disk
-from ..._xml.domain.devices.interface import Interface, mac_for
-from ..._xml.domain.ignition import ignition_path
-from ..._xml.domain.metadata import edit_metadata
 from ..._xml.xml import to_xml
-from ..lifecycle import journal
-from ..lifecycle.changes import DefineVm
+from ..changes.config import DefineVm
+from ..context.fixed_addresses import FIXED_ADDRESSES
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.state import VmState, read_domain
+from ..current.state_files import variables_file
+from ..devices.disk_backends import ProvisionedDisk
+from ..devices.disks import with_media
+from ..devices.guest_payloads import plan_payloads
+from ..devices.image_conflicts import check_image_conflicts
+from ..devices.macs import free_mac, with_macs
+from ..devices.nic_traffic import plan_traffic, resolve_nics
+from ..devices.nics import check_fixed, check_nics, fixed_record
 from ..lifecycle.create import without_disks
-from ..lifecycle.disk_backends import ProvisionedDisk
-from ..lifecycle.disks import with_media
-from ..lifecycle.guest_payloads import plan_payloads
-from ..lifecycle.image_conflicts import check_image_conflicts
-from ..lifecycle.macs import free_mac, with_macs
-from ..lifecycle.nic_traffic import plan_traffic, resolve_nics
-from ..lifecycle.nics import FIXED_ADDRESSES, check_fixed, check_nics, fixed_record
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.spec import VmSpec
-from ..lifecycle.state import VmState, read_domain
-from ..lifecycle.state_files import variables_file
+from ..options.spec import VmSpec
 from .changes import CompleteClone, CopyDisks, CopyVariables, DiskCopy, LinkDisks
 from .definition import clone_definition, remove_own_media, set_macs
 from .disks import CloneDisks

@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Plan
-from ..lifecycle.spec import VmSpec
+from ..options.spec import VmSpec
 
 if TYPE_CHECKING:
-    from ..lifecycle.plan_context import PlanContext
-    from ..lifecycle.state import VmState
+    from ..context.plan_context import PlanContext
+    from ..current.state import VmState
 
 
 def with_clones(host: Hypervisor, specs: Sequence[VmSpec]) -> list[VmSpec]:

@@ -18,9 +18,10 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import Change, Plan, Resource, converge
 from ..._core.text import printable
-from ..._ha.vms.operation import Operation, with_cluster
+from ..._failover.coordination import with_cluster
+from ..._failover.operation import Operation
+from ..current.state import require_domain
 from ..guest.addresses import agent_responds
-from ..lifecycle.state import require_domain
 from ..snapshot.freeze import FrozenTime, freeze, thaw
 
 # The host thaws a guest after this time, even if the run was killed.

@@ -17,10 +17,10 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
-from ..._host.console.settings import FORMAT, LINKS, SOCKET, read_settings, url_of
 from ..._system.commands import read_units
 from ..._system.files import DeleteFile, WriteFile, read_text
 from ..._system.machine import SYSTEM_URI
+from .settings import FORMAT, LINKS, SOCKET, read_settings, url_of
 
 MAX_SECONDS = 3600
 _VIEWERS = {"vnc": "/usr/share/novnc/vnc.html", "spice": "/usr/share/spice-html5/spice_auto.html"}

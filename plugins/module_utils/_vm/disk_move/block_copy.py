@@ -16,10 +16,10 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.libs import etree, libvirt
 from ..._core.units import format_size
 from ..._core.wait import wait_for
+from ..._domain.devices.disk import source_element, source_of, target_of
 from ..._libvirt.domain_status import has_stopped
-from ..._storage.usage.gate import unused
-from ..._storage.usage.state import refresh
-from ..._xml.domain.devices.disk import source_element, source_of, target_of
+from ..._storage.contents.state import refresh
+from ..._storage.gate.gate import unused
 from ..._xml.xml import parse_xml, to_xml
 
 

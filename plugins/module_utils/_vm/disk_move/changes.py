@@ -17,19 +17,19 @@ from ..._core.errors import ConflictError, KvmError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import libvirt
 from ..._core.plan import Change, Room
-from ..._storage.usage.bitmaps import release_disks
-from ..._storage.usage.changes import CreateVolume, DeleteVolume, require_volume
-from ..._storage.usage.cloning import CloneVolume
+from ..._domain.devices.disk import Disk, set_disk_source
+from ..._domain.metadata import read_metadata
+from ..._storage.blocks.bitmaps import release_disks
+from ..._storage.contents.state import Backing, find_volume
+from ..._storage.gate.gate import ImageInUse, delete_volumes
+from ..._storage.gate.new_volumes import convert_into
+from ..._storage.gate.trash_changes import make_room
 from ..._storage.usage.formats import record_formats
-from ..._storage.usage.gate import ImageInUse, delete_volumes
-from ..._storage.usage.new_volumes import convert_into
-from ..._storage.usage.state import Backing, find_volume
-from ..._storage.usage.trash_changes import make_room
-from ..._xml.domain.devices.disk import Disk, set_disk_source
-from ..._xml.domain.metadata import read_metadata
+from ..._storage.volume.changes import CreateVolume, DeleteVolume, require_volume
+from ..._storage.volume.cloning import CloneVolume
 from ..._xml.xml import parse_xml, to_xml
-from ..lifecycle import journal
-from ..lifecycle.changes import require_domain, set_journal
+from ..changes.config import require_domain, set_journal
+from ..current import journal
 from . import block_copy
 
 _INACTIVE_SECURE = 3  # VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE

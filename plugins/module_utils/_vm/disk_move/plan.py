@@ -13,17 +13,17 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.plan import Change, Plan
 from ..._core.units import MIB, format_size
-from ..._storage.usage.changes import AT_ONCE, DeleteVolume
-from ..._storage.usage.state import VolumeState, chain
-from ..._template.library.library import IMAGE
-from ..._xml.domain.devices.device import DeviceSpec, name_of
-from ..._xml.domain.devices.disk import Disk, format_of, source_of, target_of
+from ..._domain.devices.device import DeviceSpec, name_of
+from ..._domain.devices.disk import Disk, format_of, source_of, target_of
+from ..._storage.contents.state import VolumeState, chain
+from ..._storage.templates.library import IMAGE
+from ..._storage.volume.changes import AT_ONCE, DeleteVolume
 from ..._xml.xml import Path
-from ..lifecycle import journal
-from ..lifecycle.disk_backends import new_volume_directory
-from ..lifecycle.disks import check_free_name, listed_volume, unreferenced_volumes, volume_of
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.state import VmState
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.state import VmState
+from ..devices.disk_backends import new_volume_directory
+from ..devices.disks import check_free_name, listed_volume, unreferenced_volumes, volume_of
 from .block_copy import mirror_of
 from .changes import ClearMoveJournal, DeleteSourceVolume, Move, MoveDisk, MoveRunning, MoveStopped, UpdateDiskSource
 from .plan_context import DiskMoveContext

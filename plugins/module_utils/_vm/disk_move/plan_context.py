@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 
 from ..._libvirt.backup_runs import foreign_checkpoints, has_backup_job
 from ..._storage.usage.formats import is_here
-from ..lifecycle import plan_context
-from ..lifecycle.changes import require_domain
+from ..changes.config import require_domain
+from ..context import plan_context
 
 if TYPE_CHECKING:
     from ..._core.hypervisor import Hypervisor

@@ -12,11 +12,12 @@ from ..._core.errors import NotFoundError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
 from ..._core.plan import Outcome, Plan, Resource, converge
-from ..._ha.vms.operation import Operation, with_cluster
+from ..._domain.devices.disk import Disk, format_of, source_of
+from ..._failover.coordination import with_cluster
+from ..._failover.operation import Operation
 from ..._libvirt.domain_status import status_of
-from ..._xml.domain.devices.disk import Disk, format_of, source_of
-from ..lifecycle.disks import volume_of
-from ..lifecycle.state import VmState, read_domain
+from ..current.state import VmState, read_domain
+from ..devices.disks import volume_of
 from .plan import plan_moves
 from .plan_context import DiskMoveContext
 from .spec import DiskMoveSpec

@@ -12,7 +12,7 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.names import check_name
 from ..._core.units import parse_size
-from ..lifecycle.spec import check_vm_name, check_wait
+from ..options.spec import check_vm_name, check_wait
 
 FORMATS = ("qcow2", "raw")
 _TIMEOUT = 600

@@ -27,7 +27,7 @@ from ..._core.text import printable
 from ..._core.units import format_size
 from ..._libvirt.backup_runs import MARKERS, marker_of
 from ..._libvirt.record_store import domain_with
-from ..._storage.usage.layered_image import image_name, key_arguments
+from ..._storage.blocks.layered_image import image_name, key_arguments
 from ..backup.background import in_background
 from ..backup.definition import saved_state
 from ..backup.guard import DONE, FREEZING, WORKING, guarded

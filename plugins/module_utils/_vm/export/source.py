@@ -18,19 +18,19 @@ from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.text import to_json
 from ..._core.units import GIB, format_size
+from ..._domain.devices.disk import ROOT, seed_disk, source_of, target_of
+from ..._domain.ignition import ignition_path
+from ..._domain.metadata import edit_metadata
+from ..._storage.blocks.layered_image import Layer
 from ..._storage.osinfo.requirements import os_requirements
-from ..._storage.usage.layered_image import Layer
-from ..._template.library.library import check_schema_version, find_template
-from ..._xml.domain.devices.disk import ROOT, seed_disk, source_of, target_of
-from ..._xml.domain.ignition import ignition_path
-from ..._xml.domain.metadata import edit_metadata
+from ..._storage.templates.library import check_schema_version, find_template
 from ..._xml.xml import Path, remove_all, remove_element, to_xml
 from ..backup.definition import read_definition, saved_definition
 from ..backup.manifest import DOMAIN
 from ..backup.sources import Source, VmSources, data_disks
 from ..backup.spec import BackupSpec
-from ..lifecycle.facts import vm_facts
-from ..lifecycle.template_defaults import validate_defaults
+from ..current.facts import vm_facts
+from ..options.template_defaults import validate_defaults
 from .spec import QCOW2, TEMPLATE, VM, ExportSpec
 
 _NOT_OPTIONS = ("name", "uuid", "state", "status", "template", "fleet")

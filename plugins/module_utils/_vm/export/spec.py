@@ -14,7 +14,7 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.text import printable
 from ..backup.target import target_directory
-from ..lifecycle.spec import check_vm_name
+from ..options.spec import check_vm_name
 
 QCOW2, OVIRT, VMWARE = "qcow2", "ovirt", "vmware"
 VM, TEMPLATE = "vm", "template"

@@ -18,7 +18,7 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.progress import Report
 from ..._core.text import printable
 from ..._core.wait import wait_for
-from ..._storage.usage.gate import unused
+from ..._storage.gate.gate import unused
 from ..._storage.usage.in_use import read_image_use
 from ..backup.job import is_almost_full
 from ..backup.manifest import File

@@ -17,8 +17,8 @@ from typing import Any, Union
 from ..._core.dataclass import dataclass
 from ..._core.libs import libvirt
 from ..._core.local_addresses import local_addresses
+from ..._domain.devices.interface_network import mac_of
 from ..._network.virtual.addresses import addresses_in
-from ..._xml.domain.devices.interface_network import mac_of
 from ..._xml.xml import parse_xml
 
 Address = Union[ipaddress.IPv4Address, ipaddress.IPv6Address]

@@ -22,18 +22,18 @@ from ..._core.plan import Change, PlanEntry, Room
 from ..._core.progress import Report
 from ..._core.text import printable
 from ..._core.units import MIB, format_size
+from ..._storage.contents.state import pool_free, refresh
+from ..._storage.gate.new_volumes import conversion_into
+from ..._storage.gate.trash_changes import make_room
 from ..._storage.image.scratch_space import ScratchSpace, scratch_directory
-from ..._storage.usage.changes import CreateVolume, require_volume
-from ..._storage.usage.new_volumes import conversion_into
-from ..._storage.usage.state import pool_free, refresh
-from ..._storage.usage.trash_changes import make_room
+from ..._storage.volume.changes import CreateVolume, require_volume
 from ..._xml.xml import parse_xml
 from ..backup.background import Program, in_background
 from ..backup.progress import Meter
+from ..changes.config import DefineVm, unlist_foreign_volumes
 from ..clone.changes import cache_mode
-from ..lifecycle.changes import DefineVm, unlist_foreign_volumes
-from ..lifecycle.state import config_of, require_domain
-from ..lifecycle.state_files import write_state_files
+from ..current.state import config_of, require_domain
+from ..current.state_files import write_state_files
 from .images import Image, open_image, unpacked, verified_blocks
 from .model import ForeignDisk
 

@@ -17,13 +17,13 @@ from typing import Any, NamedTuple
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.units import TIB
+from ..._storage.blocks.layered_image import path_to
 from ..._storage.image.clusters import check_length
 from ..._storage.image.compression import gunzipped, until_deadline
 from ..._storage.image.formats import SECTOR, check_end, disk_format, is_fixed_vhd
 from ..._storage.image.image import HEADER_BYTES
 from ..._storage.image.qemu_img import checked_capacity
 from ..._storage.image.scratch_space import ScratchSpace
-from ..._storage.usage.layered_image import path_to
 from .files import Folder, Part
 from .model import ForeignDisk
 

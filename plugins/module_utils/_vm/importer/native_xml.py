@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..._core.libs import etree
-from ..._xml.domain.metadata import VmMetadata
+from ..._domain.metadata import VmMetadata
 from .model import ForeignVm
 
 # libvirt adds these to a definition, or they name an image.

@@ -14,9 +14,9 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ..._core.arguments import argument_error
 from ..._core.errors import ValidationError
 from ..._core.text import printable
-from ..._xml.domain.argument_spec import member_arguments
-from ..._xml.domain.devices.disk import ROOT
-from ..lifecycle.disks import DEFAULT_POOL
+from ..._domain.argument_spec import member_arguments
+from ..._domain.devices.disk import ROOT
+from ..devices.disks import DEFAULT_POOL
 from .model import ForeignNic, ForeignVm, Options
 from .spec import ImportSpec
 

@@ -19,17 +19,17 @@ from ..._core.text import printable
 from ..._core.units import MIB, format_size
 from ..._libvirt.domains import all_domain_xml
 from ..._libvirt.record_store import domain_with
-from ..._storage.usage.changes import CreateVolume
+from ..._storage.blocks.layered_image import path_to
+from ..._storage.contents.pool_volumes import default_format
 from ..._storage.usage.image_locks import is_open_elsewhere
-from ..._storage.usage.layered_image import path_to
-from ..._storage.usage.pool_volumes import default_format
+from ..._storage.volume.changes import CreateVolume
 from ..._xml.xml import parse_xml, to_xml
-from ..lifecycle.changes import DefineVm
+from ..changes.config import DefineVm
+from ..context.plan_context import PlanContext
+from ..devices.disks import check_space
 from ..lifecycle.create import plan_creation
-from ..lifecycle.disks import check_space
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.recommended import record_system
-from ..lifecycle.spec import VmSpec
+from ..options.recommended import record_system
+from ..options.spec import VmSpec
 from . import v2v
 from .changes import CompleteImport, ImportDisk, Run
 from .device_models import device_names, replace_missing

@@ -16,13 +16,13 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.module import Result
 from ..._core.plan import Plan
 from ..._core.resource_module import single_result
-from ..._xml.domain.metadata import read_metadata
-from ..lifecycle import journal
-from ..lifecycle.facts import vm_facts
-from ..lifecycle.plan_context import PlanContext
+from ..._domain.metadata import read_metadata
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.facts import vm_facts
+from ..current.state import VmState, config_of, require_domain
 from ..lifecycle.resource import converge_vms
-from ..lifecycle.spec import VmSpec, check_vm_name
-from ..lifecycle.state import VmState, config_of, require_domain
+from ..options.spec import VmSpec, check_vm_name
 from .changes import Run
 from .firmware import read_state
 from .model import ForeignVm

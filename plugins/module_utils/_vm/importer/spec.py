@@ -15,8 +15,8 @@ from ..._core.arguments import argument_error
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.text import check_xml_text
-from ..._xml.domain.argument_spec import vm_arguments
-from ..lifecycle.spec import check_vm_name, check_wait
+from ..._domain.argument_spec import vm_arguments
+from ..options.spec import check_vm_name, check_wait
 
 FORMATS = ("ova", "vmx", "proxmox", "qcow2")
 _SCHEMES = ("vpx", "esx", "ssh")

@@ -23,8 +23,8 @@ from ..._core.libs import etree
 from ..._core.progress import Report
 from ..._core.text import printable
 from ..._core.units import format_size
+from ..._domain.devices.disk import source_of
 from ..._storage.image.scratch_space import scratch_directory
-from ..._xml.domain.devices.disk import source_of
 from ..._xml.xml import to_xml
 from ..backup.background import in_background
 from .images import in_memory

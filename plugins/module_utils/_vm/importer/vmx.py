@@ -12,9 +12,9 @@ from urllib.parse import unquote_to_bytes
 
 from ..._core.errors import ValidationError
 from ..._core.units import MIB, format_size
+from ..._storage.blocks.layered_image import path_to
 from ..._storage.image.digest_lines import content_lines, decode_text
 from ..._storage.image.formats import SECTOR
-from ..._storage.usage.layered_image import path_to
 from .files import Files, Part
 from .model import (
     MAX_MEBIBYTES,

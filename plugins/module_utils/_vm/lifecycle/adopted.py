@@ -8,10 +8,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from .guest_payloads import payload_paths
-from .nics import has_addresses
-from .spec import VmSpec
-from .state import VmState
+from ..current.state import VmState
+from ..devices.guest_payloads import payload_paths
+from ..devices.nics import has_addresses
+from ..options.spec import VmSpec
 
 
 def without_creation_defaults(spec: VmSpec, state: VmState) -> VmSpec:

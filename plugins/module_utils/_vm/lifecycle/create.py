@@ -12,28 +12,30 @@ from typing import Any
 
 from ..._core.plan import Change
 from ..._core.units import GIB
+from ..._domain.default_domain import default_domain
+from ..._domain.desired_domain import DesiredDomain
+from ..._domain.devices.device import DeviceSpec
+from ..._domain.devices.disk import ROOT
+from ..._domain.devices.lookup import device_class
+from ..._domain.metadata import edit_metadata, timestamp
+from ..._domain.properties.domain_properties import DomainProperties
 from ..._storage.osinfo.requirements import OsRequirements
-from ..._template.library.library import Template
-from ..._xml.domain.default_domain import default_domain
-from ..._xml.domain.desired_domain import DesiredDomain
-from ..._xml.domain.devices.device import DeviceSpec, device_class
-from ..._xml.domain.devices.disk import ROOT
-from ..._xml.domain.metadata import edit_metadata, timestamp
-from ..._xml.domain.properties.domain_properties import DomainProperties
+from ..._storage.templates.library import Template
 from ..._xml.xml import remove_element, to_xml
-from . import journal
-from .changes import DefineVm
-from .disk_backends import ProvisionedDisk
-from .disks import DEFAULT_POOL, provision, with_media
-from .guest_payloads import plan_payloads
-from .image_conflicts import check_image_conflicts
-from .macs import with_macs
-from .nic_traffic import plan_traffic, resolve_nics
-from .nics import FIXED_ADDRESSES, check_fixed, check_nics, fixed_record
-from .plan_context import PlanContext
-from .recommended import is_windows, record_system, windows_devices, windows_machine
-from .spec import VmSpec
-from .template_defaults import seed_to_remember, with_defaults
+from ..changes.config import DefineVm
+from ..context.fixed_addresses import FIXED_ADDRESSES
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..devices.disk_backends import ProvisionedDisk
+from ..devices.disks import DEFAULT_POOL, provision, with_media
+from ..devices.guest_payloads import plan_payloads
+from ..devices.image_conflicts import check_image_conflicts
+from ..devices.macs import with_macs
+from ..devices.nic_traffic import plan_traffic, resolve_nics
+from ..devices.nics import check_fixed, check_nics, fixed_record
+from ..options.recommended import is_windows, record_system, windows_devices, windows_machine
+from ..options.spec import VmSpec
+from ..options.template_defaults import seed_to_remember, with_defaults
 
 DEFAULT_NETWORK = "default"
 _DEFAULT_NICS = (DeviceSpec(DEFAULT_NETWORK, {"network": DEFAULT_NETWORK}),)
@@ -116,7 +118,7 @@ def plan_creation(requested: VmSpec, spec: VmSpec, context: PlanContext) -> list
         DesiredDomain(requested.machine, requested_devices, *paths, requested.custom_xml).edit(domain_xml)
     installer: Sequence[ProvisionedDisk] = ()
     if spec.install is not None:
-        from .install import plan
+        from ..install import plan
 
         installer = plan.plan_installer(spec, disks, spec_devices.get("cdroms", ()), domain_xml, pool, context)
     new_disks = [disk for disk in (*disks, seed, ignition, *installer) if disk and disk.change]

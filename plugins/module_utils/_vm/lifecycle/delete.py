@@ -16,22 +16,22 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
-from ..._storage.usage.changes import DeleteVolumes
+from ..._domain.devices.disk import Disk, source_of
+from ..._storage.contents.state import VolumeState
+from ..._storage.contents.trash import VM, VOLUME, Deletion, new_id
+from ..._storage.templates.library import IMAGE
 from ..._storage.usage.kept_disks import former_vm
-from ..._storage.usage.state import VolumeState
-from ..._storage.usage.trash import VM, VOLUME, Deletion, new_id
-from ..._template.library.library import IMAGE
-from ..._xml.domain.devices.disk import Disk, source_of
-from . import journal
-from .changes import SetAutostart, SetMetadata, Undefine
-from .disks import listed_volume, volume_at, volume_of
-from .guest_payloads import payload_paths, seed_identity
-from .install.status import volumes_of
-from .plan_context import PlanContext
-from .power import DefineTransient, PowerOff
-from .spec import VmSpec
-from .state import VmState
-from .volume_names import generated_for
+from ..._storage.volume.changes import DeleteVolumes
+from ..changes.config import SetAutostart, SetMetadata, Undefine
+from ..changes.power import DefineTransient, PowerOff
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.install_status import volumes_of
+from ..current.state import VmState
+from ..devices.disks import listed_volume, volume_at, volume_of
+from ..devices.guest_payloads import payload_paths, seed_identity
+from ..devices.volume_names import generated_for
+from ..options.spec import VmSpec
 
 
 @dataclass(frozen=True)

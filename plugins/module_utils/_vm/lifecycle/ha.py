@@ -9,14 +9,14 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from ..._core.check_mode import assume_created
 from ..._core.errors import ElsewhereError, ValidationError
-from ..._core.hypervisor import Hypervisor
+from ..._core.hypervisor import Hypervisor, assume_created
 from ..._core.plan import Plan, Resource
-from ..._ha.vms.member import not_a_member, read_member
-from ..._ha.vms.operation import Operation, with_cluster
-from .spec import VmSpec
-from .state import config_of
+from ..._failover.coordination import with_cluster
+from ..._failover.member import not_a_member, read_member
+from ..._failover.operation import Operation
+from ..current.state import config_of
+from ..options.spec import VmSpec
 
 _STATES = {
     **dict.fromkeys(("running", "paused", "restarted", "reset"), "running"),
@@ -42,7 +42,7 @@ def with_ha(host: Hypervisor, resource: Resource[VmSpec], skip_moved: bool) -> R
         plan = resource.plan(host, spec)
         if spec.ha and _enabled(spec):
             assume_created(host, not_a_member(host), "cluster")
-            from ..._ha.vms.plan import assumed_update
+            from ..._failover.plan import assumed_update
 
             plan.changes.append(assumed_update(spec.ha))
         return plan
@@ -82,8 +82,8 @@ def is_in_cluster(host: Hypervisor, name: str) -> bool:
     """Return whether the cluster of this host manages a VM."""
     if read_member(host) is None:
         return False
-    from ..._ha.vms.definition import read_vms
-    from ..._ha.vms.state import last_known_cib
+    from ..._failover.definition import read_vms
+    from ..._failover.state import last_known_cib
 
     return name in host.cached("VMs of the cluster", lambda: read_vms(last_known_cib(host).find("configuration")))
 
@@ -117,7 +117,7 @@ def _operation(host: Hypervisor, spec: VmSpec, plan: Plan) -> Operation:
 def _planned_xml(domain: Any, plan: Plan) -> Any | None:
     """Return the domain XML after a plan, or None if it does not change."""
     from ..._xml.xml import parse_xml
-    from .changes import Configure, DefineVm
+    from ..changes.config import Configure, DefineVm
 
     for change in reversed(plan.changes):
         if isinstance(change, DefineVm):

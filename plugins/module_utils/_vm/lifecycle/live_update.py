@@ -21,17 +21,18 @@ from typing import Any, Callable
 from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
-from ..._xml.domain.desired_domain import DesiredDomain
-from ..._xml.domain.devices.device import SEED_TITLE, Device, DeviceSpec, alias_of, device_class
-from ..._xml.domain.ignition import TITLE
-from ..._xml.domain.live_methods import CONFIG, LiveMethod
-from ..._xml.domain.metadata import read_metadata
-from ..._xml.domain.properties.domain_properties import DomainProperties
+from ..._domain.desired_domain import DesiredDomain
+from ..._domain.devices.device import SEED_TITLE, Device, DeviceSpec, alias_of
+from ..._domain.devices.lookup import device_class
+from ..._domain.ignition import TITLE
+from ..._domain.live_methods import CONFIG, LiveMethod
+from ..._domain.metadata import read_metadata
+from ..._domain.properties.domain_properties import DomainProperties
 from ..._xml.fields import Element, PropertyChange, format_value
 from ..._xml.xml import remove_all, to_xml
-from .changes import write_metadata
-from .live_changes import AttachLive, DetachLive, UpdateLive
-from .state import VmState, require_domain
+from ..changes.config import write_metadata
+from ..changes.live import AttachLive, DetachLive, UpdateLive
+from ..current.state import VmState, require_domain
 
 
 @dataclasses.dataclass

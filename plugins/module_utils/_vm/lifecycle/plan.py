@@ -13,12 +13,12 @@ from ..._core.errors import ConflictError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
 from ..._core.units import format_size
-from .install.status import RUNNING, phase_of
-from .spec import VmSpec
-from .state import VmState
+from ..current.install_status import RUNNING, phase_of
+from ..current.state import VmState
+from ..options.spec import VmSpec
 
 if TYPE_CHECKING:
-    from .plan_context import PlanContext
+    from ..context.plan_context import PlanContext
 
 
 class VmPlan(Plan):
@@ -29,9 +29,9 @@ class VmPlan(Plan):
         try:
             super().apply(host)
         except ConflictError:
-            from . import changes
+            from ..changes import config
 
-            changes.unlist_foreign_volumes(host, self.object_name)
+            config.unlist_foreign_volumes(host, self.object_name)
             raise
 
 
@@ -78,7 +78,7 @@ def _plan_changes(spec: VmSpec, state: VmState | None, context: PlanContext) -> 
         plan.warnings += _warn_template_mismatch(spec, state)
     plan.changes += _power_and_autostart(spec, state, plan.changes)
     if state is not None and state.active and plan.restart_required and _may_restart(spec, state):
-        from . import power
+        from ..changes import power
 
         desired = state.power if spec.state == "present" else spec.state
         plan.changes += power.plan_restart(spec.name, desired, spec.timeout, spec.force)
@@ -141,11 +141,11 @@ def _check_expected(spec: VmSpec, state: VmState | None) -> None:
 
 def _stop_first(spec: VmSpec, state: VmState, plan: Plan) -> VmState:
     """Plan to stop a running VM before the update if files that it uses are deleted; return its state after that."""
-    from . import guest_payloads
+    from ..devices import guest_payloads
 
     if not (state.active and spec.shuts_down and guest_payloads.deletes_payload(spec, state.config)):
         return state
-    from . import power
+    from ..changes import power
 
     plan.changes += power.plan_power(spec.name, state.power, "stopped", spec.timeout, spec.force)
     return replace(state, live=None, power="stopped")
@@ -155,8 +155,8 @@ def _check_interruption(state: VmState, plan: Plan, context: PlanContext) -> Non
     """Raise ValidationError if a running VM cannot be saved, or would not start again after a restart."""
     if not plan.changes or state.live is None:
         return
-    from . import power
-    from .monitor import PAUSED_SINCE_SAVE
+    from ..changes import power
+    from ..current.monitor import PAUSED_SINCE_SAVE
 
     saves = any(isinstance(change, power.Save) for change in plan.changes)
     if saves and context.has_inactive_images(state.name):
@@ -183,7 +183,7 @@ def _keep_transient(spec: VmSpec, state: VmState, plan: Plan) -> None:
     """Plan to define a transient VM before it stops. Raise ValidationError if it stays transient with autostart."""
     if state.persistent:
         return
-    from . import power
+    from ..changes import power
 
     if any(isinstance(change, (power.Shutdown, power.PowerOff, power.Save)) for change in plan.changes):
         plan.changes.insert(0, power.DefineTransient(spec.name))
@@ -218,14 +218,14 @@ def _power_and_autostart(spec: VmSpec, state: VmState | None, earlier: Sequence[
     """Return the changes of autostart and power state, which come last. `earlier` are the changes before them."""
     autostart: list[Change] = []
     if spec.autostart is not None and spec.autostart != (state.autostart if state else False):
-        from . import changes
+        from ..changes import config
 
-        autostart.append(changes.SetAutostart(spec.name, spec.autostart))
+        autostart.append(config.SetAutostart(spec.name, spec.autostart))
     steps = _power(spec, state.power if state else "stopped")
     phase = phase_of(state) if state else ""
     if not phase and (state or not spec.install):
         return [*autostart, *steps]
-    from .install.plan import initial_steps, remaining_steps
+    from ..install.plan import initial_steps, remaining_steps
 
     if state and phase:
         return [*autostart, *remaining_steps(spec, state, phase, steps)]
@@ -235,7 +235,7 @@ def _power_and_autostart(spec: VmSpec, state: VmState | None, earlier: Sequence[
 def _power(spec: VmSpec, current: str) -> list[Change]:
     if spec.state == "present":
         return []
-    from . import power
+    from ..changes import power
 
     steps = power.plan_power(spec.name, current, spec.state, spec.timeout, spec.force)
     return power.with_boot_override(steps, current, spec.boot_once)

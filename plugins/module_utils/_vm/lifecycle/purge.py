@@ -12,10 +12,10 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from ..._core.purge import REQUESTED_BY, check_purge
 from ..._libvirt.domain_status import DomainStatus, all_statuses
+from ..current.migrated import ignore_records
+from ..current.state import read_domain
+from ..options.spec import VmSpec
 from .ha import is_in_cluster
-from .migrated import ignore_records
-from .spec import VmSpec
-from .state import read_domain
 
 
 def specs_to_purge(host: Hypervisor, params: Mapping[str, Any]) -> list[VmSpec]:

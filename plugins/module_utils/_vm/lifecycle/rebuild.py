@@ -18,25 +18,26 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
-from ..._storage.usage.changes import DeleteVolume
+from ..._domain.devices.device import DeviceSpec
+from ..._domain.devices.disk import ROOT, Disk, boot_disk, image_source, set_disk_source, source_of
+from ..._domain.metadata import edit_metadata
+from ..._storage.contents.state import VolumeState
+from ..._storage.gate.gate import attaching
+from ..._storage.templates.library import Template
 from ..._storage.usage.formats import record_formats
-from ..._storage.usage.gate import attaching
 from ..._storage.usage.identity import path_of
 from ..._storage.usage.kept_disks import record_kept_images
-from ..._storage.usage.state import VolumeState
-from ..._template.library.library import Template
-from ..._xml.domain.devices.device import DeviceSpec
-from ..._xml.domain.devices.disk import ROOT, Disk, boot_disk, image_source, set_disk_source, source_of
-from ..._xml.domain.metadata import edit_metadata
+from ..._storage.volume.changes import DeleteVolume
 from ..._xml.xml import to_xml
-from . import journal, power
-from .changes import DeleteDetached, SetMetadata
-from .disk_backends import ProvisionedDisk
-from .disks import listed_volume, provision, provision_clone, volume_of
-from .image_conflicts import check_image_conflicts
-from .plan_context import PlanContext
-from .spec import VmSpec
-from .state import VmState, config_of, require_domain
+from ..changes import power
+from ..changes.config import DeleteDetached, SetMetadata
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.state import VmState, config_of, require_domain
+from ..devices.disk_backends import ProvisionedDisk
+from ..devices.disks import listed_volume, provision, provision_clone, volume_of
+from ..devices.image_conflicts import check_image_conflicts
+from ..options.spec import VmSpec
 
 _REASON = "it was the root disk before a rebuild"
 

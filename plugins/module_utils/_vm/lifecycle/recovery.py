@@ -15,17 +15,17 @@ from dataclasses import replace
 
 from ..._core.errors import KvmError, ValidationError
 from ..._core.plan import Plan
-from ..._storage.usage.changes import AT_ONCE, DeleteVolume
-from ..._xml.domain.devices.disk import source_of
-from ..._xml.domain.metadata import edit_metadata
-from . import journal
-from .changes import DeleteIncompleteVm, SetMetadata, Undefine
-from .disks import listed_volume, unreferenced_volumes
-from .plan_context import PlanContext
-from .power import PowerOff, PowerTransition
-from .spec import VmSpec
-from .state import VmState
-from .volume_names import generated_for
+from ..._domain.devices.disk import source_of
+from ..._domain.metadata import edit_metadata
+from ..._storage.volume.changes import AT_ONCE, DeleteVolume
+from ..changes.config import DeleteIncompleteVm, SetMetadata, Undefine
+from ..changes.power import PowerOff, PowerTransition
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.state import VmState
+from ..devices.disks import listed_volume, unreferenced_volumes
+from ..devices.volume_names import generated_for
+from ..options.spec import VmSpec
 
 
 def plan_recovery(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> VmState | None:
@@ -121,7 +121,7 @@ def _abort_copy(state: VmState, context: PlanContext, plan: Plan) -> list[str]:
     volumes = {entry["volume"]: listed_volume(entry["volume"], context) for entry in entries} if paths else {}
     copied = {volume_ref: volume.path for volume_ref, volume in volumes.items() if volume and volume.path in paths}
     if source and copied:
-        from .backup_job import AbortBackup
+        from ..changes.backup_job import AbortBackup
 
         plan.changes.append(AbortBackup(source, tuple(copied.values())))
     return list(copied)

@@ -18,19 +18,20 @@ from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.names import check_unique
 from ..._core.plan import Change, Plan
+from ..._domain.metadata import edit_metadata
 from ..._libvirt.domain_status import DomainStatus, all_statuses
 from ..._libvirt.record_store import read_store
-from ..._xml.domain.metadata import edit_metadata
-from . import journal, power
+from ..changes import power
+from ..changes.rename import BeginRename, CompleteRename, EndRename, RenameVm
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.migrated import migrated_to
+from ..current.saved_memory import is_editable
+from ..current.state import VmState, read_domain
+from ..current.state_files import is_named_after, variables_file, variables_for
+from ..options.spec import VmSpec
 from .ha import is_in_cluster
-from .migrated import migrated_to
 from .plan import plan_vm
-from .plan_context import PlanContext
-from .rename_changes import BeginRename, CompleteRename, EndRename, RenameVm
-from .saved_memory import is_editable
-from .spec import VmSpec
-from .state import VmState, read_domain
-from .state_files import is_named_after, variables_file, variables_for
 
 
 def with_current_names(host: Hypervisor, specs: Sequence[VmSpec]) -> list[VmSpec]:
@@ -102,7 +103,7 @@ def _check_rename(host: Hypervisor, name: str, state: VmState, context: PlanCont
     for reason in filter(reasons.get, reasons):
         raise ValidationError(f"VM '{state.name}' cannot be renamed to '{name}', because {reason}.")
     if read_store(host):
-        from ..._ha.vms.records import check_not_recorded
+        from ..._failover.records import check_not_recorded
 
         check_not_recorded(host, name)
 

@@ -17,15 +17,15 @@ from ..._core.locks import lock_vms
 from ..._core.other_hosts import deletion_options
 from ..._core.plan import Change, Outcome, Plan, Resource, converge, read_specs
 from ..._core.progress import Report
+from ..._domain.argument_spec import member_arguments
 from ..._libvirt.domain_status import all_statuses
 from ..._libvirt.record_store import read_store
-from ..._xml.domain.argument_spec import member_arguments
-from .facts import read_current_facts, read_facts
+from ..current.facts import read_current_facts, read_facts
+from ..current.migrated import ForgetMigrated, migrated_to
+from ..current.state import VmState, read_domain, require_domain
+from ..options.spec import VmSpec, check_list
 from .ha import with_ha
-from .migrated import ForgetMigrated, migrated_to
 from .plan import plan_vm
-from .spec import VmSpec, check_list
-from .state import VmState, read_domain, require_domain
 
 # States without a running VM.
 _INACTIVE_STATES = ("stopped", "saved", "absent")
@@ -50,13 +50,13 @@ def _plan_on(host: Hypervisor, spec: VmSpec, state: VmState | None) -> Plan:
             "here, run kvm_vm with 'state: absent' first."
         )
     if state is None and spec.state != "absent" and read_store(host):
-        from ..._ha.vms.records import check_not_recorded
+        from ..._failover.records import check_not_recorded
 
         check_not_recorded(host, spec.name)
     forget: list[Change] = [ForgetMigrated(spec.name, destination)] if destination else []
     if spec.state == "absent" and state is None and not _has_kept_disks(host, spec):
         return Plan(spec.name, forget)
-    from .plan_context import PlanContext
+    from ..context.plan_context import PlanContext
 
     if spec.renamed_from or (state is not None and state.record.get("rename")):
         from .rename import plan_with_rename
@@ -129,7 +129,7 @@ def order(spec: VmSpec) -> tuple[int, int]:
 
 def delay_after(spec: VmSpec, plan: Plan) -> float:
     """Return the delay in seconds before the next VMs, which applies only if this VM is started."""
-    from . import power
+    from ..changes import power
 
     return spec.start_delay if any(map(power.is_start, plan.changes)) else 0
 

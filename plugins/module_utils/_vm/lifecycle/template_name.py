@@ -10,10 +10,10 @@ from dataclasses import replace
 from typing import Any
 
 from ..._core.plan import Plan
-from ..._xml.domain.metadata import edit_metadata
-from .changes import SetMetadata
-from .plan_context import PlanContext
-from .state import VmState
+from ..._domain.metadata import edit_metadata
+from ..changes.config import SetMetadata
+from ..context.plan_context import PlanContext
+from ..current.state import VmState
 
 
 def follow_template(name: str, state: VmState, context: PlanContext, plan: Plan) -> VmState:

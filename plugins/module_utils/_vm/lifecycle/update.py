@@ -12,28 +12,30 @@ from typing import Any
 
 from ..._core.errors import ValidationError
 from ..._core.plan import NEXT_BOOT, NOW, Change, Plan
-from ..._xml.domain.desired_domain import DesiredDomain
-from ..._xml.domain.devices.device import SEED, SEED_TITLE, DeviceSpec, has_user_alias
-from ..._xml.domain.devices.disk import Disk, image_source, source_of, target_of
-from ..._xml.domain.ignition import IGNITION, TITLE
-from ..._xml.domain.metadata import edit_metadata, metadata_changes
-from ..._xml.domain.properties.boot import secure_boot_warnings
-from ..._xml.domain.properties.vcpus_memory import memory_of, without_balloon
+from ..._domain.desired_domain import DesiredDomain
+from ..._domain.devices.device import SEED, SEED_TITLE, DeviceSpec, has_user_alias
+from ..._domain.devices.disk import Disk, image_source, source_of, target_of
+from ..._domain.ignition import IGNITION, TITLE
+from ..._domain.memory_sizes import memory_of
+from ..._domain.metadata import edit_metadata, metadata_changes
+from ..._domain.properties.boot import secure_boot_warnings
+from ..._domain.properties.vcpus_memory import without_balloon
 from ..._xml.xml import to_xml
-from . import journal
-from .ballooned import ForgetBallooning, ballooned_from, before_ballooning
-from .changes import Configure, SetMetadata, plan_entry
-from .disks import default_pool, plan_resize, provision, with_media
-from .guest_payloads import plan_ignition_update, plan_seed_update
-from .image_conflicts import check_image_conflicts
+from ..changes.ballooned import ForgetBallooning, ballooned_from, before_ballooning
+from ..changes.config import Configure, SetMetadata, plan_entry
+from ..context.fixed_addresses import FIXED_ADDRESSES
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.state import VmState
+from ..devices.disks import default_pool, plan_resize, provision, with_media
+from ..devices.guest_payloads import plan_ignition_update, plan_seed_update
+from ..devices.image_conflicts import check_image_conflicts
+from ..devices.macs import with_macs
+from ..devices.nic_traffic import plan_traffic, resolve_nics
+from ..devices.nics import check_fixed, check_nics, fixed_record
+from ..devices.prepared_update import PreparedUpdate
+from ..options.spec import VmSpec
 from .live_update import LiveUpdatePlan, RecordPendingChanges, plan_live, plan_pending_changes
-from .macs import with_macs
-from .nic_traffic import plan_traffic, resolve_nics
-from .nics import FIXED_ADDRESSES, check_fixed, check_nics, fixed_record
-from .plan_context import PlanContext
-from .prepared_update import PreparedUpdate
-from .spec import VmSpec
-from .state import VmState
 
 
 def plan_update(spec: VmSpec, state: VmState, context: PlanContext, plan: Plan) -> list[str]:

@@ -17,19 +17,20 @@ from ..._core.dataclass import dataclass
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, libvirt_errors, lookup_or_none
 from ..._core.libs import libvirt
 from ..._core.plan import Change
+from ..._domain.devices.device import alias_of
+from ..._domain.devices.disk import Disk, format_of, target_of
+from ..._domain.devices.interface import Interface, mac_of
+from ..._domain.memory_sizes import MemorySize, same_memory
+from ..._domain.metadata import edit_metadata, read_metadata
+from ..._domain.properties.vcpus_memory import vcpus_of
 from ..._libvirt.domain_status import DomainStatus, all_statuses
 from ..._storage.usage.identity import path_of
-from ..._xml.domain.devices.device import alias_of
-from ..._xml.domain.devices.disk import Disk, format_of, target_of
-from ..._xml.domain.devices.interface import Interface, mac_of
-from ..._xml.domain.metadata import edit_metadata, read_metadata
-from ..._xml.domain.properties.vcpus_memory import MemorySize, same_memory, vcpus_of
 from ..._xml.xml import parse_xml, remove_element
-from .changes import Configure, DefineVm, DeleteIncompleteVm, SetMetadata, Undefine
-from .live_changes import AttachLive, DetachLive, UpdateLive
-from .plan_context import PlanContext
+from ..changes.config import Configure, DefineVm, DeleteIncompleteVm, SetMetadata, Undefine
+from ..changes.live import AttachLive, DetachLive, UpdateLive
+from ..context.plan_context import PlanContext
+from ..current.state import VmState, read_domain
 from .rebuild import ReplaceRootDisk
-from .state import VmState, read_domain
 
 Use = dict[str, Any]
 _KEYS = ("project", "owner")

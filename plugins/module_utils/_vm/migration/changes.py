@@ -21,21 +21,21 @@ from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import libvirt
 from ..._core.plan import Change
 from ..._core.progress import Report
+from ..._domain.metadata import read_metadata
 from ..._libvirt.backup_runs import interrupt_backup
 from ..._libvirt.filters import combination, groups_of, plan_filter
+from ..._storage.blocks.bitmaps import release_disks
+from ..._storage.gate.gate import ImageInUse, delete_volumes
 from ..._storage.usage.backing_chains import complete_chains
-from ..._storage.usage.bitmaps import release_disks
-from ..._storage.usage.changes import require_volume
 from ..._storage.usage.formats import known_format, record_formats
-from ..._storage.usage.gate import ImageInUse, delete_volumes
-from ..._xml.domain.metadata import read_metadata
+from ..._storage.volume.changes import require_volume
 from ..._xml.xml import parse_xml, remove_all, to_xml
-from ..lifecycle import journal
-from ..lifecycle.changes import SetMetadata
-from ..lifecycle.migrated import record_migrated
-from ..lifecycle.monitor import has_inactive_images
-from ..lifecycle.power import power_off
-from ..lifecycle.state import config_of, require_domain
+from ..changes.config import SetMetadata
+from ..changes.power import power_off
+from ..current import journal
+from ..current.migrated import record_migrated
+from ..current.monitor import has_inactive_images
+from ..current.state import config_of, require_domain
 from .copies import DiskPlan, is_incremental
 from .files import copy_state_files, has_custom_variables
 from .images import PREVIOUS, for_destination

@@ -20,18 +20,18 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.units import KIB, MIB, format_size, libvirt_bytes
-from ..._host.facts.certificate import DIRECTORIES
+from ..._domain.devices.disk import target_of
 from ..._libvirt.backup_runs import foreign_checkpoints, has_backup_job
 from ..._libvirt.cpus import platform_of
 from ..._libvirt.existence import is_missing
 from ..._libvirt.filters import BASE, GROUP, content_of, groups_in, groups_of, read_filter
 from ..._libvirt.maintenance import HOOK, MAINTENANCE, parse_maintenance
 from ..._network.virtual.ports import read_port
-from ..._storage.usage.remote_files import read_file
-from ..._xml.domain.devices.disk import target_of
+from ..._storage.contents.remote_files import read_file
+from ..._system.certificate import DIRECTORIES
 from ..._xml.xml import parse_xml
+from ..current.monitor import PAUSED_SINCE_SAVE, has_inactive_images
 from ..guest.host_networks import host_networks
-from ..lifecycle.monitor import PAUSED_SINCE_SAVE, has_inactive_images
 from .cpu import cpu_problem
 from .spec import SKIPPABLE, TUNNEL, MigrationSpec
 from .state import VmOnHost

@@ -15,13 +15,13 @@ from ..._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt
 from ..._core.plan import Change, PlanEntry
 from ..._core.wait import wait_for
-from ..._storage.usage.changes import DeleteVolumes
-from ..._storage.usage.gate import undefine_domain
-from ..._storage.usage.trash import VOLUME, Deletion
-from ..lifecycle.changes import SetMetadata
-from ..lifecycle.disks import listed_volume
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.volume_names import generated_for
+from ..._storage.contents.trash import VOLUME, Deletion
+from ..._storage.gate.gate import undefine_domain
+from ..._storage.volume.changes import DeleteVolumes
+from ..changes.config import SetMetadata
+from ..context.plan_context import PlanContext
+from ..devices.disks import listed_volume
+from ..devices.volume_names import generated_for
 from .files import delete_variables, is_on_shared_storage
 from .images import variable_files
 from .peer import peer

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field, replace
 
 from ..._core.dataclass import dataclass
-from ..._storage.usage.state import Backing
+from ..._storage.contents.state import Backing
 
 
 @dataclass(frozen=True)

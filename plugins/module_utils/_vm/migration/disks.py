@@ -11,15 +11,15 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._core.units import MIB, format_size
+from ..._domain.devices.disk import image_location, source_of
 from ..._libvirt.streams import sha256_of_volume
+from ..._storage.contents.state import Backing, VolumeState
 from ..._storage.pool.shared_check import is_shared_with
+from ..._storage.templates.library import all_templates
 from ..._storage.usage.formats import confirmed_format
 from ..._storage.usage.image_names import read_mounts, shared_name
-from ..._storage.usage.state import Backing, VolumeState
-from ..._template.library.library import all_templates
-from ..._xml.domain.devices.disk import image_location, source_of
-from ..lifecycle.disks import listed_volume, volume_of
-from ..lifecycle.plan_context import PlanContext
+from ..context.plan_context import PlanContext
+from ..devices.disks import listed_volume, volume_of
 from .copies import DiskCopy, DiskPlan, with_same_mode
 from .files import has_file
 from .images import DISK, FILE, PREVIOUS, VARIABLES, Image, backing_volumes

@@ -13,12 +13,12 @@ from typing import TYPE_CHECKING
 
 from ..._core.hypervisor import SYSTEM_ERROR, Hypervisor
 from ..._core.libs import libvirt
-from ..._storage.usage.gate import ImageInUse, delete_volumes
+from ..._storage.contents.remote_files import temporary_pool
+from ..._storage.contents.state import refresh_active_pools
+from ..._storage.gate.gate import ImageInUse, delete_volumes
 from ..._storage.usage.image_names import read_mounts, shared_name
 from ..._storage.usage.in_use import image_use
-from ..._storage.usage.remote_files import temporary_pool
-from ..._storage.usage.state import refresh_active_pools
-from ..lifecycle.state_files import read_state_files, write_state_files
+from ..current.state_files import read_state_files, write_state_files
 from .images import variable_files
 
 if TYPE_CHECKING:

@@ -10,14 +10,14 @@ from typing import TYPE_CHECKING
 
 from ..._core.dataclass import dataclass
 from ..._core.libs import etree
-from ..._storage.usage.state import VolumeState
-from ..._xml.domain.devices.disk import source_of, target_of
+from ..._domain.devices.disk import source_of, target_of
+from ..._storage.contents.state import VolumeState
 from ..._xml.xml import parse_xml, remove_all, to_xml
-from ..lifecycle.disks import volume_of
-from ..lifecycle.install.status import volumes_of
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.state import VmState
-from ..lifecycle.volume_names import generated_for
+from ..context.plan_context import PlanContext
+from ..current.install_status import volumes_of
+from ..current.state import VmState
+from ..devices.disks import volume_of
+from ..devices.volume_names import generated_for
 
 if TYPE_CHECKING:
     from lxml.etree import _Element

@@ -14,10 +14,10 @@ from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from ..._core.plan import Change, Plan
 from ..._core.progress import Report
-from ..._xml.domain.devices.disk import is_stateless
-from ..lifecycle import journal
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.state import require_domain
+from ..._domain.devices.disk import is_stateless
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.state import require_domain
 from .changes import MigrateRunning, MigrateStateless, MigrateStopped
 from .checks import Candidate, certificates, is_same_host, problems_of, refusal, subnet_warnings
 from .complete import CompleteMigration

@@ -13,14 +13,14 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ..._core.hypervisor import Hypervisor
-from ..._xml.domain.metadata import read_metadata
+from ..._domain.metadata import read_metadata
 from ..._xml.xml import parse_xml
-from ..lifecycle import journal
-from ..lifecycle.changes import SetMetadata, set_journal
-from ..lifecycle.journal import Entry
-from ..lifecycle.migrated import forget_migrated
-from ..lifecycle.snapshots import redefine
-from ..lifecycle.state import config_of, require_domain
+from ..changes.config import SetMetadata, set_journal
+from ..current import journal
+from ..current.journal import Entry
+from ..current.migrated import forget_migrated
+from ..current.snapshots import redefine
+from ..current.state import config_of, require_domain
 
 _SECURE = 1  # VIR_DOMAIN_SNAPSHOT_XML_SECURE
 _TOPOLOGICAL = 1024  # VIR_DOMAIN_SNAPSHOT_LIST_TOPOLOGICAL

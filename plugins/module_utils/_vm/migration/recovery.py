@@ -16,10 +16,10 @@ from ..._core.hypervisor import Hypervisor, host_of
 from ..._core.plan import Change, Plan
 from ..._core.progress import Report
 from ..._core.wait import wait_for
-from ..._storage.usage.gate import delete_volumes, undefine_domain
-from ..lifecycle import journal
-from ..lifecycle.power import Start
-from ..lifecycle.state import require_domain
+from ..._storage.gate.gate import delete_volumes, undefine_domain
+from ..changes.power import Start
+from ..current import journal
+from ..current.state import require_domain
 from .checks import is_same_host
 from .complete import CompleteMigration
 from .peer import peer

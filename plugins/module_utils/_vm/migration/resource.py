@@ -12,8 +12,9 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
 from ..._core.plan import Outcome, Plan, Resource, converge
 from ..._core.progress import Report
-from ..._ha.vms.operation import Operation, with_cluster
-from ..._ha.vms.records import following
+from ..._failover.coordination import with_cluster
+from ..._failover.operation import Operation
+from ..._failover.records import following
 from .job import durations, statistics
 from .peer import peer, peers_of
 from .plan import MigrationPlanner

@@ -9,10 +9,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from ..._core.plan import Plan
-from ..._storage.usage.state import VolumeState
-from ..._template.library.library import IMAGE
+from ..._storage.contents.state import VolumeState
+from ..._storage.templates.library import IMAGE
+from ..context.plan_context import PlanContext
 from ..disk_move.plan import can_delete_source
-from ..lifecycle.plan_context import PlanContext
 from .copies import DiskCopy, DiskPlan
 from .images import backing_volumes
 

@@ -13,8 +13,8 @@ from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor, host_of
 from ..._core.progress import progress_option
 from ..._core.units import parse_size
-from ..._template.publish.from_peer import encrypted_uri
-from ..lifecycle.spec import check_vm_name
+from ..._core.urls import encrypted_uri
+from ..options.spec import check_vm_name
 from .policies import POLICIES, Policy, policy_from
 
 AUTO = "auto"

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._libvirt.domain_status import status_of
-from ..lifecycle.state import VmState, read_domain
+from ..current.state import VmState, read_domain
 
 _RUNNING, _PAUSED = 1, 3  # VIR_DOMAIN_RUNNING, VIR_DOMAIN_PAUSED
 _MIGRATION = (_PAUSED, 2)  # VIR_DOMAIN_PAUSED_MIGRATION

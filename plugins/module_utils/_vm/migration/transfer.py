@@ -11,10 +11,10 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
-from ..._storage.usage.changes import CreateVolume, require_volume, volume_xml
-from ..._storage.usage.new_volumes import copy_to_host, create_volume
-from ..._storage.usage.pool_volumes import initial_allocation
-from ..._storage.usage.state import refresh
+from ..._storage.contents.pool_volumes import initial_allocation
+from ..._storage.contents.state import refresh
+from ..._storage.gate.new_volumes import copy_to_host, create_volume
+from ..._storage.volume.changes import CreateVolume, require_volume, volume_xml
 from .copies import DiskCopy
 
 _MEDIA_LOCK = Lock()

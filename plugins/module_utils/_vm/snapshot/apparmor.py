@@ -23,7 +23,7 @@ from ..._core.plan import Change
 from ..._storage.usage.backing_chains import complete_chains
 from ..._system.files import WriteFile, current_access, read_text
 from ..._xml.xml import to_xml
-from ..lifecycle.state import config_of, require_domain
+from ..current.state import config_of, require_domain
 
 PROFILES = "/etc/apparmor.d/libvirt"
 

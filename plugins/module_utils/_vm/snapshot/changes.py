@@ -12,14 +12,14 @@ from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import Change
+from ..._domain.live_methods import CONFIG, LIVE
+from ..._domain.metadata import edit_metadata, read_metadata
 from ..._storage.usage.formats import record_formats
-from ..._xml.domain.live_methods import CONFIG, LIVE
-from ..._xml.domain.metadata import edit_metadata, read_metadata
 from ..._xml.xml import remove_element
-from ..lifecycle import journal
-from ..lifecycle.changes import write_metadata
-from ..lifecycle.snapshots import Snapshot, read_snapshots, redefine
-from ..lifecycle.state import config_of, require_domain
+from ..changes.config import write_metadata
+from ..current import journal
+from ..current.snapshots import Snapshot, read_snapshots, redefine
+from ..current.state import config_of, require_domain
 from .state import VmImages
 
 _METADATA_ONLY = 2  # VIR_DOMAIN_SNAPSHOT_DELETE_METADATA_ONLY

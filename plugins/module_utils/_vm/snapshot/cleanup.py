@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 
 from ..._core.dataclass import dataclass
-from ..._storage.usage.state import chain
+from ..._storage.contents.state import chain
 
 
 @dataclass(frozen=True)

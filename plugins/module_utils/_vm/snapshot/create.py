@@ -20,15 +20,15 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import etree, libvirt
 from ..._core.plan import Change
+from ..._domain.devices.disk import target_of, written_disks
+from ..._storage.blocks.bitmaps import release_disks
 from ..._storage.usage.backing_chains import complete_chains
-from ..._storage.usage.bitmaps import release_disks
 from ..._storage.usage.formats import record_format, record_formats
 from ..._storage.usage.identity import Identities
-from ..._xml.domain.devices.disk import target_of, written_disks
 from ..._xml.xml import parse_xml, to_xml
-from ..lifecycle.snapshots import redefine
-from ..lifecycle.state import config_of, require_domain
-from ..lifecycle.state_files import read_state_files
+from ..current.snapshots import redefine
+from ..current.state import config_of, require_domain
+from ..current.state_files import read_state_files
 from .changes import DeleteSnapshots, update_journal
 from .freeze import frozen
 from .layers import add_overlay, overlay_source

@@ -14,8 +14,8 @@ from copy import deepcopy
 from typing import Any
 
 from ..._core.libs import etree
+from ..._domain.devices.disk import source_element, written_disks
 from ..._storage.usage.backing_chains import backing_element
-from ..._xml.domain.devices.disk import source_element, written_disks
 from ..._xml.xml import Path, remove_all, remove_element
 
 

@@ -19,17 +19,17 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import Change, PlanEntry
 from ..._core.wait import wait_for
-from ..._storage.usage.bitmaps import release_disks
-from ..._storage.usage.gate import committing, delete_volumes, rebase_merged, trash_volumes
+from ..._domain.devices.disk import source_of, target_of
+from ..._storage.blocks.bitmaps import release_disks
+from ..._storage.contents.state import Backing, find_volume
+from ..._storage.contents.trash import VOLUME, Deletion
+from ..._storage.gate.gate import committing, delete_volumes, rebase_merged, trash_volumes
 from ..._storage.usage.in_use import read_image_use
-from ..._storage.usage.state import Backing, find_volume
-from ..._storage.usage.trash import VOLUME, Deletion
-from ..._xml.domain.devices.disk import source_of, target_of
 from ..._xml.xml import to_xml
+from ..current import journal
+from ..current.snapshots import redefine
+from ..current.state import config_of, require_domain
 from ..disk_move.block_copy import live_disk
-from ..lifecycle import journal
-from ..lifecycle.snapshots import redefine
-from ..lifecycle.state import config_of, require_domain
 from .apparmor import CompleteChains, allow_commit
 from .changes import update_journal
 from .cleanup import Step

@@ -12,12 +12,12 @@ from typing import Any
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
-from ..._storage.usage.changes import CreateVolume
-from ..._storage.usage.state import Backing, VolumeState
-from ..._xml.domain.devices.disk import format_of, target_of
+from ..._domain.devices.disk import format_of, target_of
+from ..._storage.contents.state import Backing, VolumeState
+from ..._storage.volume.changes import CreateVolume
 from ..._xml.xml import to_xml
-from ..lifecycle import journal
-from ..lifecycle.plan_context import PlanContext
+from ..context.plan_context import PlanContext
+from ..current import journal
 from .layers import encryption_of
 from .state import VmWithSnapshots
 

@@ -16,17 +16,17 @@ from ..._core.dataclass import dataclass
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
+from ..._domain.devices.disk import Disk, format_of, source_of, target_of, written_disks
 from ..._libvirt.backup_runs import foreign_checkpoints
+from ..._storage.contents.state import VolumeState
 from ..._storage.usage.backing_chains import complete_chains
 from ..._storage.usage.in_use import image_use
-from ..._storage.usage.state import VolumeState
-from ..._xml.domain.devices.disk import Disk, format_of, source_of, target_of, written_disks
-from ..lifecycle import journal
-from ..lifecycle.disks import volume_of
-from ..lifecycle.monitor import PAUSED_SINCE_SAVE, has_inactive_images
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.snapshots import MEMORY_SUFFIX, STATE_SUFFIX
-from ..lifecycle.state_files import has_state_files
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.monitor import PAUSED_SINCE_SAVE, has_inactive_images
+from ..current.snapshots import MEMORY_SUFFIX, STATE_SUFFIX
+from ..current.state_files import has_state_files
+from ..devices.disks import volume_of
 from .apparmor import CompleteChains
 from .changes import DeleteSnapshots, MarkOverwritten
 from .cleanup import Step

@@ -14,19 +14,19 @@ from typing import Any
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Plan
-from ..._storage.usage.changes import DeleteVolumes
+from ..._domain.devices.disk import source_of, target_of, written_disks
+from ..._storage.contents.state import chain
+from ..._storage.contents.trash import why_no_trash
 from ..._storage.usage.in_use import image_use
-from ..._storage.usage.state import chain
-from ..._storage.usage.trash import why_no_trash
-from ..._xml.domain.devices.disk import source_of, target_of, written_disks
-from ..lifecycle import journal
-from ..lifecycle.disks import volume_of
-from ..lifecycle.guest_payloads import payload_paths
-from ..lifecycle.missing_files import eject_missing_media, file_exists, missing_files
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.snapshots import STATE_SUFFIX, Snapshot
-from ..lifecycle.state_files import has_state_files
-from ..lifecycle.volume_names import generated_for
+from ..._storage.volume.changes import DeleteVolumes
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.missing_files import eject_missing_media, file_exists, missing_files
+from ..current.snapshots import STATE_SUFFIX, Snapshot
+from ..current.state_files import has_state_files
+from ..devices.disks import volume_of
+from ..devices.guest_payloads import payload_paths
+from ..devices.volume_names import generated_for
 from .layers import remove_top_images
 from .overlays import NewVolumes, Overlay
 from .revert import RevertSnapshot

@@ -15,9 +15,10 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
 from ..._core.plan import Outcome, Resource, converge, errors_of
-from ..._ha.vms.operation import Operation, with_cluster
-from ..._storage.usage.state import refresh
-from ..lifecycle.snapshots import read_snapshots, snapshot_facts
+from ..._failover.coordination import with_cluster
+from ..._failover.operation import Operation
+from ..._storage.contents.state import refresh
+from ..current.snapshots import read_snapshots, snapshot_facts
 from .create import pauses, stale_pools
 from .plan import SnapshotPlanner
 from .spec import FROZEN, REVERTED, SnapshotSpec

@@ -20,20 +20,20 @@ from ..._core.errors import KvmError, PartlyAppliedError
 from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import libvirt
 from ..._core.plan import Change
+from ..._domain.devices.disk import target_of, written_disks
+from ..._domain.metadata import edit_metadata, keep_administration, read_metadata
+from ..._storage.blocks.bitmaps import release_disks
+from ..._storage.contents.trash import VOLUME, Deletion
+from ..._storage.gate.gate import attaching, trash_volumes
 from ..._storage.usage.backing_chains import complete_chains
-from ..._storage.usage.bitmaps import release_disks
 from ..._storage.usage.formats import record_formats
-from ..._storage.usage.gate import attaching, trash_volumes
 from ..._storage.usage.identity import Identities
-from ..._storage.usage.trash import VOLUME, Deletion
-from ..._xml.domain.devices.disk import target_of, written_disks
-from ..._xml.domain.metadata import edit_metadata, keep_administration, read_metadata
 from ..._xml.xml import parse_xml, to_xml
-from ..lifecycle.missing_files import eject_missing_media, file_exists
-from ..lifecycle.power import power_off
-from ..lifecycle.snapshots import Snapshot, redefine
-from ..lifecycle.state import config_of, require_domain
-from ..lifecycle.state_files import read_state_files, write_state_files
+from ..changes.power import power_off
+from ..current.missing_files import eject_missing_media, file_exists
+from ..current.snapshots import Snapshot, redefine
+from ..current.state import config_of, require_domain
+from ..current.state_files import read_state_files, write_state_files
 from .changes import update_journal
 from .layers import add_overlay, copy_image, remove_top_images
 from .merge import CleanUpImages, pool_lock

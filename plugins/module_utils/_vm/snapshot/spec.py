@@ -13,8 +13,8 @@ from typing import Any
 from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.names import check_name
-from ..lifecycle.snapshots import Snapshot
-from ..lifecycle.spec import check_vm_name
+from ..current.snapshots import Snapshot
+from ..options.spec import check_vm_name
 
 PRESENT, ABSENT, REVERTED, FROZEN = "present", "absent", "reverted", "frozen"
 _UNITS = {"m": "minutes", "h": "hours", "d": "days", "w": "weeks"}

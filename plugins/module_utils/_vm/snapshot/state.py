@@ -13,15 +13,15 @@ from typing import Any
 
 from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
+from ..._domain.devices.disk import format_of, target_of, written_disks
 from ..._libvirt.domain_status import status_of
+from ..._storage.contents.state import VolumeState, active_volumes, chain
 from ..._storage.usage.formats import TEMPLATE_IMAGE, recorded_format
 from ..._storage.usage.identity import Identities
 from ..._storage.usage.named_images import Location
-from ..._storage.usage.state import VolumeState, active_volumes, chain
-from ..._xml.domain.devices.disk import format_of, target_of, written_disks
-from ..lifecycle import journal
-from ..lifecycle.snapshots import MEMORY_SUFFIX, STATE_SUFFIX, Snapshot, read_snapshots
-from ..lifecycle.state import VmState, read_domain
+from ..current import journal
+from ..current.snapshots import MEMORY_SUFFIX, STATE_SUFFIX, Snapshot, read_snapshots
+from ..current.state import VmState, read_domain
 from .layers import layers_of
 
 

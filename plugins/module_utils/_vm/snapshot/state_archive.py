@@ -12,8 +12,8 @@ from collections.abc import Mapping
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._libvirt.streams import download_bytes
-from ..._storage.usage.changes import require_volume, volume_xml
-from ..._storage.usage.new_volumes import create_volume, fill_volume
+from ..._storage.gate.new_volumes import create_volume, fill_volume
+from ..._storage.volume.changes import require_volume, volume_xml
 
 
 def write_state(host: Hypervisor, volume_ref: str, contents: Mapping[str, bytes]) -> None:

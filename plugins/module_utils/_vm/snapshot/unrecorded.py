@@ -16,11 +16,11 @@ from typing import Any
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.wait import wait_for
+from ..._domain.devices.disk import target_of, written_disks
 from ..._libvirt.monitor import monitor
-from ..._storage.usage.gate import committing
-from ..._xml.domain.devices.disk import target_of, written_disks
+from ..._storage.gate.gate import committing
 from ..._xml.xml import to_xml
-from ..lifecycle.state import config_of
+from ..current.state import config_of
 from .layers import copy_image
 from .state import VmWithSnapshots
 

@@ -13,15 +13,15 @@ from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, PlanEntry
 from ..._core.units import KIB, format_size
-from ..._storage.usage.gate import attaching, restore_volumes
-from ..._storage.usage.state import refresh
-from ..._storage.usage.trash import Part
-from ..._storage.usage.trash_changes import forget_part, remove_parts
+from ..._storage.contents.state import refresh
+from ..._storage.contents.trash import Part
+from ..._storage.gate.gate import attaching, restore_volumes
+from ..._storage.gate.trash_changes import forget_part, remove_parts
 from ..._xml.xml import to_xml
-from ..lifecycle.definition import Definition
-from ..lifecycle.migrated import forget_migrated
-from ..lifecycle.snapshots import redefine
-from ..lifecycle.state_files import write_state_files
+from ..current.definition import Definition
+from ..current.migrated import forget_migrated
+from ..current.snapshots import redefine
+from ..current.state_files import write_state_files
 from .state import Entry
 
 

@@ -11,10 +11,10 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
+from ..._storage.contents.trash import TEMPLATE, VM, Part, stamp
+from ..._storage.templates.library import DESCRIPTOR
 from ..._storage.usage.identity import Identities
-from ..._storage.usage.trash import TEMPLATE, VM, Part, stamp
-from ..._template.library.library import DESCRIPTOR
-from ..lifecycle.missing_files import file_exists
+from ..current.missing_files import file_exists
 from .state import Entry
 
 Volume = tuple[Part, str]

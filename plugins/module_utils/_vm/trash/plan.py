@@ -14,21 +14,21 @@ from typing import Any
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from ..._core.plan import Change, Plan
+from ..._domain.devices.disk import written_disks
+from ..._domain.devices.interface import mac_of
+from ..._domain.metadata import edit_metadata, read_metadata
+from ..._storage.contents.trash import VM, is_writable
 from ..._storage.usage.identity import path_of
 from ..._storage.usage.in_use import image_use
 from ..._storage.usage.named_images import named_images
-from ..._storage.usage.trash import VM, is_writable
 from ..._storage.usage.trash_use import require_movable
-from ..._xml.domain.devices.disk import written_disks
-from ..._xml.domain.devices.interface import mac_of
-from ..._xml.domain.metadata import edit_metadata, read_metadata
-from ..lifecycle import journal
-from ..lifecycle.definition import Definition
-from ..lifecycle.guest_payloads import empty_payloads, payload_paths
-from ..lifecycle.missing_files import eject_missing_media, missing_files
-from ..lifecycle.plan_context import PlanContext
-from ..lifecycle.state import config_of
-from ..lifecycle.volume_names import generated_for
+from ..context.plan_context import PlanContext
+from ..current import journal
+from ..current.definition import Definition
+from ..current.missing_files import eject_missing_media, missing_files
+from ..current.state import config_of
+from ..devices.guest_payloads import empty_payloads, payload_paths
+from ..devices.volume_names import generated_for
 from .changes import ForgetEntries, RestoreVm, RestoreVolumes
 from .files import RestoredFiles
 from .state import Entry

@@ -13,14 +13,14 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms
 from ..._core.other_hosts import OtherHosts, deletion_options
 from ..._core.plan import Outcome, Plan, Resource, converge
-from ..._ha.vms.records import keep_records
-from ..._storage.usage.state import active_pools, find_volume
-from ..._storage.usage.trash import VM, VOLUME, Part
-from ..._storage.usage.trash_changes import remove_expired, tidy
+from ..._failover.records import keep_records
+from ..._storage.contents.state import active_pools, find_volume
+from ..._storage.contents.trash import VM, VOLUME, Part
+from ..._storage.gate.trash_changes import remove_expired, tidy
+from ..._storage.templates.library import all_templates
 from ..._storage.usage.trash_use import TrashUse
-from ..._template.library.library import all_templates
 from ..._xml.xml import to_xml
-from ..lifecycle.changes import DefineVm
+from ..changes.config import DefineVm
 from .changes import RemoveParts, RestoreVm, RestoreVolumes
 from .plan import is_name_taken, is_replaced, plan_restore
 from .state import Entry, read_entries

@@ -15,8 +15,8 @@ from typing import Any
 from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.hypervisor import Hypervisor
-from ..._storage.usage.trash import DEFINITION, TRASH, Part, pool_directories, read_json, read_parts
-from ..lifecycle.definition import Definition
+from ..._storage.contents.trash import DEFINITION, TRASH, Part, pool_directories, read_json, read_parts
+from ..current.definition import Definition
 
 UNKNOWN = "unknown"
 

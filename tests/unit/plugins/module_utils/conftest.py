@@ -13,7 +13,7 @@ import pytest
 if TYPE_CHECKING:
     from tests.unit.plugins.module_utils.fake_libvirt import FakeImageUse
 
-_STORAGE = "ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage"
+_STORAGE = "ansible_collections.kvmops.datacenter.plugins.module_utils._storage"
 
 
 @pytest.fixture
@@ -23,6 +23,6 @@ def image_use(monkeypatch: pytest.MonkeyPatch) -> FakeImageUse:
     Its class is imported at run time, because the collection cannot be imported yet when pytest loads this file.
     """
     fake: FakeImageUse = importlib.import_module("tests.unit.plugins.module_utils.fake_libvirt").FakeImageUse()
-    for module in ("gate", "in_use"):
+    for module in ("gate.gate", "usage.in_use"):
         monkeypatch.setattr(f"{_STORAGE}.{module}.read_image_use", lambda _host: fake)
     return fake

@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms import plan, state
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.definition import ClusterVm, write_vms
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.member import Member
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover import plan, state
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.definition import ClusterVm, write_vms
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.member import Member
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 MEMBER = Member("h2", "", {"h1": {"host": "h1"}, "h2": {"host": "kvm2"}})

@@ -9,15 +9,15 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.checks import move_problems, option_problems
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.definition import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.checks import move_problems, option_problems
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.definition import (
     ClusterVm,
     read_vms,
     rename_vm,
     write_vms,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.plan import UpdateResource
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.state import Status
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.plan import UpdateResource
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.state import Status
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 A, B = ClusterVm("a", "1"), ClusterVm("b", "2")

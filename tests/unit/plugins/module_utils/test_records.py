@@ -14,13 +14,13 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import OtherHosts
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.recovery import state
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.recovery.plan import cluster_problem
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms import records
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.definition import ClusterVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.member import Member
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.vms.state import Status
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover import records
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.definition import ClusterVm
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.member import Member
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.state import Status
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt import cluster_records, record_store
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.recovery import state
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.recovery.plan import cluster_problem
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 UUID = "5e9e0ce5-0000-4000-8000-000000000029"

@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 from ansible.module_utils.testing import patch_module_args
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import volume_xml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import volume_xml
 from ansible_collections.kvmops.datacenter.plugins.modules import kvm_migrate
 
 from tests.unit.default_host import default_host

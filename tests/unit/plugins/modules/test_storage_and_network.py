@@ -23,7 +23,7 @@ from ansible_collections.kvmops.datacenter.plugins.doc_fragments import lists
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.discovery import find_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.shared_check import check_options
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import volume_xml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import volume_xml
 
 from tests.unit.default_host import default_host
 from tests.unit.options import spec_of

@@ -10,7 +10,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster import corosync, fencing, phases, resources
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover import corosync
+from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster import fencing, phases, resources
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.layout import compute_layout
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.spec import cluster_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.timeouts import compute_timeouts

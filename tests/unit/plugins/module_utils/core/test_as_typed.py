@@ -13,8 +13,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.arguments import argument_error
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.as_typed import as_typed
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.argument_spec import vm_arguments
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec import vm_arguments
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._entries import entry_errors
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._storage.pools import storage_layout
 from hypothesis import given

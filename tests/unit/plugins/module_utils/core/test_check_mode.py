@@ -17,8 +17,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import converge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.resource import VOLUME
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.spec import VolumeSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.disk_backends import existing_volume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.plan_context import PlanContext
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.context.plan_context import PlanContext
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.devices.disk_backends import existing_volume
 
 PARAMS: dict[str, Any] = {
     "assume_present": {

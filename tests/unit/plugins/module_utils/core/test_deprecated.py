@@ -14,7 +14,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.deprecated
     with_behind,
     with_observed,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.template_defaults import same_defaults
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.template_defaults import same_defaults
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._entries import entry_errors
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declarations import misspelled_variables
 

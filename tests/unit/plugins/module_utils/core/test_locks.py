@@ -18,7 +18,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.locks import lock_file, lock_objects
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import converge_vms
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
 
 # A process that locks the objects in its arguments, prints "held", and keeps the locks until it is killed.
 LOCK_PROCESS = """

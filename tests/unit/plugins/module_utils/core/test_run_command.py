@@ -13,7 +13,7 @@ import pytest
 from ansible.module_utils.testing import patch_module_args
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.module import KvmModule
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.certificate import days_left
+from ansible_collections.kvmops.datacenter.plugins.module_utils._system.certificate import days_left
 
 
 @pytest.fixture

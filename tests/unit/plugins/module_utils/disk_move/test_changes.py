@@ -17,7 +17,8 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, WaitTimeoutError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import Backing
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import NAMESPACE, read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import Backing
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.changes import (
     ClearMoveJournal,
     DeleteSourceVolume,
@@ -29,7 +30,6 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.ch
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.resource import DISK_MOVE
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.spec import DiskMove, DiskMoveSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import NAMESPACE, read_metadata
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import failure

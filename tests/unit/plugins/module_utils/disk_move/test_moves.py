@@ -12,7 +12,8 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import Backing, VolumeState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import Backing, VolumeState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.changes import MoveDisk, MoveRunning
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.plan import plan_moves
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.plan_context import DiskMoveContext
@@ -21,7 +22,6 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.disk_move.sp
     disk_move_options,
     disk_move_specs,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
 
 from tests.unit.plugins.module_utils.vm.fake_context import (
     FakePlanContext,

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.char import Source
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.common import VirtioDriver
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.registry import BY_OPTION
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.composite_fields import Group
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.char import Source
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.common import VirtioDriver
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.registry import BY_OPTION
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.fields import Element
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import to_xml
 

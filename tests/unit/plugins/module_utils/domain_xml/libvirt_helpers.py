@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import libvirt
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.device import DeviceSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.registry import BY_OPTION
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.device import DeviceSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.registry import BY_OPTION
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.fields import PropertyChange
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 from lxml import etree

@@ -8,17 +8,17 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.device import Device
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.interface_network import Tags
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.interface_security import (
+    AllowedAddresses,
+    SecurityGroups,
+)
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.composite_fields import (
     ElementList,
     Group,
     KeyValueMap,
     OrderedList,
-)
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.device import Device
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.interface_network import Tags
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.interface_security import (
-    AllowedAddresses,
-    SecurityGroups,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.field_types import (
     Boolean,

@@ -11,13 +11,13 @@ import sys
 from dataclasses import fields
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.argument_spec_data import INDEX
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.device import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec_data import INDEX
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.lookup import (
     device_class,
     device_classes_in,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.registry import BY_OPTION
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.registry import BY_OPTION
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
 
 from tests.unit.plugins.module_utils.vm.fake_context import domain
 from tools import index
@@ -27,9 +27,9 @@ PACKAGE = "ansible_collections.kvmops.datacenter.plugins.module_utils"
 # Prints the modules that are imported to ensure that a missing VM is absent.
 ABSENT_VM = f"""
 import json, sys
-from {PACKAGE}._vm.lifecycle.facts import read_vms
+from {PACKAGE}._vm.current.facts import read_vms
 from {PACKAGE}._vm.lifecycle.resource import converge_vms, fleet_options
-from {PACKAGE}._vm.lifecycle.spec import VmSpec
+from {PACKAGE}._vm.options.spec import VmSpec
 from {PACKAGE}._core.hypervisor import connect
 fleet_options()
 with connect("test:///default") as host:
@@ -73,9 +73,9 @@ def test_imports_for_an_absent_vm() -> None:
     )
     imported = json.loads(process.stdout)
     declarations = (
-        *("._xml.fields", "._xml.domain.devices.", "._xml.domain.properties.", "._storage", "._template"),
-        *("._vm.lifecycle.create", "._vm.lifecycle.changes"),
+        *("._xml.fields", "._domain.devices.", "._domain.properties.", "._storage", "._template"),
+        *("._vm.lifecycle.create", "._vm.changes.config"),
     )
-    assert f"{PACKAGE}._xml.domain.argument_spec_data" in imported
+    assert f"{PACKAGE}._domain.argument_spec_data" in imported
     assert [name for name in imported if name.removeprefix(PACKAGE).startswith(declarations)] == []
     assert "lxml.etree" not in imported

@@ -10,14 +10,14 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import Configure, DefineVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import (
     NAMESPACE,
     metadata_xml,
     read_metadata,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.xml_fragments import contains
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.xml_fragments import contains
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import Configure, DefineVm
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 from tests.unit.plugins.module_utils.vm.fake_context import FakePlanContext, domain, make_plan, spec, state, summaries

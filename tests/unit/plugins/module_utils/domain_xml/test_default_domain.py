@@ -10,20 +10,20 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import DefineVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.default_domain import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.default_domain import (
     Platform,
     default_domain,
     select_platform,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.domain_properties import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.memory_sizes import memory_max_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.properties.domain_properties import (
     DomainProperties,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.machine_type import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.properties.machine_type import (
     Machine,
     family_of,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.vcpus_memory import memory_max_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import DefineVm
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import schema

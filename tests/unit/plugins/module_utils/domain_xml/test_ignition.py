@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.libs import etree
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import WriteVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import Configure, DefineVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.ignition import ignition_path, ignition_text
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.ignition import ignition_path, ignition_text
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import WriteVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import Configure, DefineVm
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import schema

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import (
     NAMESPACE,
     VmMetadata,
     edit_metadata,

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.custom_xml import CustomXml
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.xml_fragments import contains
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.custom_xml import CustomXml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.xml_fragments import contains
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 from hypothesis import given
 from hypothesis import strategies as st

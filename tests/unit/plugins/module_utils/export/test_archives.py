@@ -11,7 +11,7 @@ import tarfile
 import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.layered_image import Layer
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.blocks.layered_image import Layer
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.backup.sources import Source
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.export import ova, ovf, variables
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.export.source import Subject

@@ -11,7 +11,8 @@ from typing import Any
 import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts import capacity, state
+from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts import state
+from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt import capacity
 
 DOMAIN = "<domain type='test'><name>{}</name><memory>1024</memory><os><type>hvm</type></os></domain>"
 POOL = "<pool type='dir'><name>another</name><target><path>/another</path></target></pool>"

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.snapshots import Snapshot
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.snapshots import Snapshot
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration.complete import CompleteMigration
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.snapshot.plan_revert import discarded
 from lxml import etree

@@ -10,10 +10,10 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle import changes
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import config_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes import config as changes
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import config_of
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.migration import record
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import read_metadata
 
 from tests.unit.default_host import URI, default_host
 

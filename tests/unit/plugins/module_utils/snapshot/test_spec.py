@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.snapshots import Snapshot
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.snapshots import Snapshot
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.snapshot.spec import (
     Retention,
     snapshot_options,

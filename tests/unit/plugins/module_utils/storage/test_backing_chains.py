@@ -8,8 +8,8 @@ from __future__ import annotations
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.image_links import Link
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage import backing_chains
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.image_links import Link
 from lxml import etree
 
 

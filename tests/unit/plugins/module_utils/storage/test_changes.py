@@ -24,17 +24,17 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage import gate
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import Backing
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate import gate
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate.gate import ImageInUse
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import (
     DeleteVolume,
     ResizeVolume,
     UploadVolume,
     WriteVolume,
     volume_xml,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.cloning import CloneVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.gate import ImageInUse
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import Backing
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.cloning import CloneVolume
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeImageUse, FakeLibvirtObject, FakeStream, failure

@@ -16,8 +16,11 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import ResizeVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.cloning import CloneVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import (
+    Backing,
+    VolumeState,
+    parse_volume,
+)
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.formats import (
     confirmed_format,
     known_format,
@@ -26,11 +29,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.f
     record_format,
     record_formats,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import (
-    Backing,
-    VolumeState,
-    parse_volume,
-)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import ResizeVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.cloning import CloneVolume
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject

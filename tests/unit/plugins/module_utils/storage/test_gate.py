@@ -15,8 +15,8 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import WaitTimeoutError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage import gate, gate_lock, new_volumes
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.gate import ImageInUse
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate import gate, gate_lock, new_volumes
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate.gate import ImageInUse
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeImageUse, FakeLibvirtObject, FakeStream, failure
 

@@ -13,7 +13,7 @@ import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.gate import attaching, undefine_domain
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate.gate import attaching, undefine_domain
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject
 

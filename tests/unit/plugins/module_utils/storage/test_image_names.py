@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.image_links import Link, links_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.image_links import Link, links_of
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.image_names import (
     parse_mounts,
     shared_name,

@@ -16,14 +16,14 @@ from pathlib import Path
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.other_hosts import OtherHosts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import NAMESPACE
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt import cluster_records
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.image_links import Link
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.pool_files import PoolFiles
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage import image_locks
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.image_links import Link
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.image_locks import held_image
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.in_use import ImageUse, read_image_use
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.named_images import named_images
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.pool_files import PoolFiles
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import NAMESPACE
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject, failure

@@ -15,10 +15,10 @@ import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import SYSTEM_ERROR, Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.pool_types import NO_OVERWRITE
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate.gate import ImageInUse
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.changes import BuildPool
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.plan import plan_pool
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.pool.spec import PoolSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.gate import ImageInUse
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeImageUse
 from tests.unit.plugins.module_utils.storage.test_pool_types import CREATED

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.preallocation import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.device import DeviceSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.disk import check_image_source
+from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.preallocation import (
     PREALLOCATIONS,
     check_preallocation,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.device import DeviceSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.disk import check_image_source
 
 SUPPORTED = [
     ("qcow2", False, ["none", "metadata", "falloc"]),

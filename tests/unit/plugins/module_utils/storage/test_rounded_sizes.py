@@ -9,8 +9,8 @@ import hashlib
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import volume_state
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import ImageRef
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import volume_state
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.plan_context import holds_image
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.spec import VolumeRef, VolumeSpec
 

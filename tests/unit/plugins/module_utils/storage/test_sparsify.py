@@ -19,7 +19,7 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.measuring import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.blocks.measuring import (
     Measure,
     blocks_of,
     filled_bytes,

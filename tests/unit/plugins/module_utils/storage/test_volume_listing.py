@@ -10,13 +10,13 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.image_links import Link
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.image_links import Link
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.pool_files import PoolFiles
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import Backing, VolumeState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import Template
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.in_use import ImageUse
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.named_images import named_images
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.pool_files import PoolFiles
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import Backing, VolumeState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.listing import listed_volumes
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import Template
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject

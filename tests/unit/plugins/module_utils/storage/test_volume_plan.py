@@ -13,10 +13,10 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.pool_types import POOL_TYPES
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.blocks.measuring import Measure
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import Backing, VolumeState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import ImageRef
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import DeleteVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.measuring import Measure
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import Backing, VolumeState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import DeleteVolume
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.facts import volume_facts
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.plan import plan_volume
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.plan_context import VolumeContext

@@ -10,20 +10,21 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ConflictError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage import state, users
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import (
-    CreateVolume,
-    DeleteVolume,
-    WriteVolume,
-    volume_xml,
-)
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.cloning import CloneVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents import state
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import (
     Backing,
     find_volume,
     parse_volume,
     read_volume,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage import users
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import (
+    CreateVolume,
+    DeleteVolume,
+    WriteVolume,
+    volume_xml,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.cloning import CloneVolume
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.incomplete import (
     WithIncompleteMarker,
     is_incomplete,

@@ -25,25 +25,19 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image import scratch_space
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import ImageRef
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import Template
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish import capture
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.capture import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import Template
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template import capture
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.capture import (
     defaults_from_vm,
     export_disk,
     inspect_disk,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.disk_source import (
-    DiskSource,
-    DiskSourceSpec,
-)
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.plan import plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.resource import _with_vm_defaults
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.spec import (
-    TemplateSpec,
-    template_options,
-)
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.state import TemplateState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle import facts as vm_facts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.disk_source import DiskSource, DiskSourceSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.plan import plan
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.resource import _with_vm_defaults
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.spec import TemplateSpec, template_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.state import TemplateState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current import facts as vm_facts
 
 MIB = 1024**2
 RUNNING, PAUSED, OFF = 1, 3, 5

@@ -12,22 +12,22 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.check_mode import AssumedObjects
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library import library
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates import library
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import (
     SCHEMA_VERSION,
     Template,
     find_template,
     templates_of,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish import state
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.state import read_current
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle import create
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.plan_context import PlanContext
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.template_health import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template import state
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.state import read_current
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.context.plan_context import PlanContext
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.context.template_health import (
     check_template,
     find_problems,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle import create
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
 
 TEMPLATE = Template("web", "1", "images", "/images/web+1.template.qcow2", 4096, 512, "a" * 64)
 

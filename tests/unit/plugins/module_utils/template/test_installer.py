@@ -27,30 +27,24 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units impo
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media import listing, readers
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.media import OsMedium
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.requirements import OsRequirements
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import (
     Template,
     find_template,
     image_name,
     read_descriptor,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.medium import medium_problem
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish import installer
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.changes import ImportTemplate
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.installer import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.medium import medium_problem
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template import installer
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.changes import ImportTemplate
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.installer import (
     create_empty_image,
     inspect_iso,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.iso_source import IsoSource, IsoSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.plan import plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.resource import with_detected_values
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.spec import (
-    TemplateSpec,
-    template_options,
-)
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.state import (
-    TemplateState,
-    template_facts,
-)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.iso_source import IsoSource, IsoSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.plan import plan
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.resource import with_detected_values
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.spec import TemplateSpec, template_options
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.state import TemplateState, template_facts
 
 from tests.unit.plugins.module_utils.media.discs import (
     boot_entry,

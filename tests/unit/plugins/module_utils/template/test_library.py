@@ -13,8 +13,8 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import NotFoundError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library import library
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates import library
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import (
     SCHEMA_VERSION,
     Template,
     check_schema_version,

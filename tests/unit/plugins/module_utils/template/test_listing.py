@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import Template
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish import listing, outdated_vms
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.listing import read_templates
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import Template
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template import listing, outdated_vms
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.listing import read_templates
 
 from tests.unit.plugins.module_utils.vm.fake_context import domain, metadata
 

@@ -21,12 +21,13 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
     WaitTimeoutError,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.urls import encrypted_uri
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import ImageRef
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import Template
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish import peers, resource
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.changes import ImportTemplate
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.from_peer import FromPeer, peer_uris
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.spec import TemplateSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import Template
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template import peers, resource
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.changes import ImportTemplate
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.peers import FromPeer
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.spec import TemplateSpec
 
 CONTENT = b"image"
 DIGEST = hashlib.sha256(CONTENT).hexdigest()
@@ -50,7 +51,7 @@ FIRST, SECOND = "qemu+ssh://root@one/system?no_tty=1", "qemu+tls://two/system"
     ],
 )
 def test_connection_uri_of_a_peer(uri: str, expected: str) -> None:
-    assert peer_uris([uri]) == (expected,)
+    assert encrypted_uri("peers", uri) == expected
 
 
 @pytest.mark.parametrize(
@@ -64,7 +65,7 @@ def test_connection_uri_of_a_peer(uri: str, expected: str) -> None:
 )
 def test_invalid_peer_uri_is_rejected(uri: str, message: str) -> None:
     with pytest.raises(ValidationError) as caught:
-        peer_uris([SECOND, uri])
+        encrypted_uri("peers", uri)
     assert message in str(caught.value)
 
 

@@ -13,14 +13,14 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_info import ImageInfo
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import Checksum, ImageRef
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import (
     SCHEMA_VERSION,
     Template,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.changes import ImportTemplate
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.plan import plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.spec import TemplateSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.state import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.changes import ImportTemplate
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.plan import plan
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.spec import TemplateSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.state import (
     TemplateState,
     VolumeStamp,
     template_facts,

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError, WaitTimeoutError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish import sealing
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template import sealing
 
 
 def test_missing_program(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -9,10 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.spec import (
-    TemplateSpec,
-    template_options,
-)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.spec import TemplateSpec, template_options
 
 DIGEST = "0123456789abcdef" * 4
 MODULE_ARGS = {"path": None, "size": 7, "format": "raw", "sha256": DIGEST, "capacity": 7}

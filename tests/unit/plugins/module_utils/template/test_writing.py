@@ -16,25 +16,25 @@ import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ConflictError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.gate.gate import ImageInUse
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image import image_info
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_info import (
     ImageInfo,
     PreparedImage,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.image.image_ref import ImageRef
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.gate import ImageInUse
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import (
     Template,
     read_descriptor,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish import resource, shared_import
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.changes import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template import resource, shared_import
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.changes import (
     DescribeTemplate,
     ImportTemplate,
     RemoveTemplate,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.spec import TemplateSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.publish.state import volume_stamp
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.spec import TemplateSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._template.state import volume_stamp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.clock import Clock

@@ -17,23 +17,23 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Change, Plan
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.default_domain import Platform
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import NAMESPACE
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.pool_types import POOL_TYPES, PoolType
 from ansible_collections.kvmops.datacenter.plugins.module_utils._network.virtual.ports import Port, port_of
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import WriteVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import VolumeState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import Template
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.in_use import Use
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.named_images import remote_image
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import VolumeState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import Template
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import WriteSeed
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.kept_volumes import Deletions
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.nics import FixedAddresses
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import WriteVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import WriteSeed
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.context.fixed_addresses import FixedAddresses
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.context.kept_volumes import Deletions
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.context.plan_context import PlanContext
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.snapshots import Snapshot
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.plan import plan_vm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.plan_context import PlanContext
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.snapshots import Snapshot
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.default_domain import Platform
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import NAMESPACE
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 TINY = Template("tiny", "1", "default", "/pool/tiny+1.template.qcow2", 96 * MIB, 33 * MIB, "0" * 64)

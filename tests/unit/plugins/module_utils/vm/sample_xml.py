@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.interface import mac_for
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.interface import mac_for
 
 from tests.unit.plugins.module_utils.vm.fake_context import FakePlanContext, domain, journal_xml, volume
 

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import VmMetadata, edit_metadata
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.load import vm_usage
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.balloon.resource import guest_of
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.balloon.sizes import Guest, new_sizes
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import VmMetadata, edit_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 

@@ -15,8 +15,10 @@ import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, WaitTimeoutError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Change
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle import changes
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.desired_domain import DesiredDomain
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import NAMESPACE
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes import config as changes
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import (
     Configure,
     DefineVm,
     SetAutostart,
@@ -24,12 +26,12 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.ch
     Undefine,
     WriteSeed,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_changes import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.live import (
     AttachLive,
     DetachLive,
     live_aliases,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.power import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.power import (
     PowerOff,
     Resume,
     Save,
@@ -39,8 +41,6 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.po
     StartPaused,
     Suspend,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.desired_domain import DesiredDomain
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import NAMESPACE
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 from tests.unit.plugins.module_utils.fake_libvirt import FakeLibvirtObject, failure, host_with_vm

@@ -11,9 +11,9 @@ from typing import Any
 import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import Configure
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_changes import AttachLive
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import Configure
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.live import AttachLive
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 from tests.unit.plugins.module_utils.vm.fake_context import FakeHost, FakePlanContext, domain, make_plan, state

@@ -16,12 +16,9 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.domain_status import has_stopped
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import (
-    DeleteIncompleteVm,
-    Undefine,
-)
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_changes import live_aliases
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.power import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import DeleteIncompleteVm, Undefine
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.live import live_aliases
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.power import (
     PowerTransition,
     Shutdown,
     Start,

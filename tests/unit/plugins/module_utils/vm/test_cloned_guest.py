@@ -8,8 +8,8 @@ from __future__ import annotations
 import json
 import subprocess
 
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.cloud_init import CloudInit
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.guest_payloads import seed_payload
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.devices.guest_payloads import seed_payload
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.seed.cloud_init import CloudInit
 
 from tests.unit.plugins.module_utils.vm.fake_context import domain, metadata, spec
 from tests.unit.plugins.module_utils.vm.real_cloud_init import cloud_config_of, cloudinit

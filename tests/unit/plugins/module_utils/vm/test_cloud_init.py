@@ -12,13 +12,13 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.no_log import redacted
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec import vm_arguments
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.interface import mac_for
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media import iso_image
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle import cloud_init
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import DefineVm, WriteSeed
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.cloud_init import CloudInit, seed_files
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.argument_spec import vm_arguments
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.interface import mac_for
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import DefineVm, WriteSeed
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.seed import cloud_init
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.seed.cloud_init import CloudInit, seed_files
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.vm.fake_context import (

@@ -6,7 +6,7 @@
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.cpus import host_cpu
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.cluster_cpu import cluster_cpu
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.context.cluster_cpu import cluster_cpu
 
 from tests.unit.plugins.module_utils.cpu_hosts import host
 

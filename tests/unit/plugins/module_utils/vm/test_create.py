@@ -12,13 +12,13 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import DefineVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.guest_payloads import payload_paths
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.journal import CREATE, volumes_of
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.default_domain import Platform
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.disk import source_of
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.default_domain import Platform
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.disk import source_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import DefineVm
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.journal import CREATE, volumes_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.devices.guest_payloads import payload_paths
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.vm.fake_context import (

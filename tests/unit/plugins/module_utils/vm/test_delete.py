@@ -9,9 +9,9 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import DeleteVolumes
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import SetMetadata
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import DeleteVolumes
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import SetMetadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 
 from tests.unit.plugins.module_utils.vm.fake_context import (
     FakePlanContext,

@@ -12,11 +12,14 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import CreateVolume, ResizeVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.cloning import CloneVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import Backing, VolumeState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import Configure, DefineVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import Backing, VolumeState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import (
+    CreateVolume,
+    ResizeVolume,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.cloning import CloneVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import Configure, DefineVm
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 from lxml import etree
 

@@ -8,13 +8,13 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.registry import BY_OPTION
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.domain_status import DomainStatus
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.facts import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.facts import (
     brief_facts,
     read_facts,
     vm_facts,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.registry import BY_OPTION
 
 from tests.unit.plugins.module_utils.vm.fake_context import metadata, state
 

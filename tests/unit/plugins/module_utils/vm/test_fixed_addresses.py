@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import DefineVm, SetMetadata
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.nics import FixedAddresses
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import DefineVm, SetMetadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.context.fixed_addresses import FixedAddresses
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.vm.fake_context import FakePlanContext, domain, make_plan, metadata, state

@@ -10,10 +10,10 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import DefineVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.cloud_init import CloudInit, seed_files
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.guest_payloads import payload_paths
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import DefineVm
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.devices.guest_payloads import payload_paths
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.seed.cloud_init import CloudInit, seed_files
 
 from tests.unit.plugins.module_utils.vm.fake_context import (
     FakePlanContext,

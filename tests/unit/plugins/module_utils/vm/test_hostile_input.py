@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.argument_spec import vm_arguments
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec import vm_arguments
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
 
 SPEC = vm_arguments()
 BASE = ArgumentSpecValidator(SPEC).validate({"name": "web", "memory": "32MiB"}).validated_parameters

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle import journal
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current import journal
 
 from tests.unit.plugins.module_utils.vm.fake_context import journal_xml, make_plan, metadata, state, summaries
 

@@ -12,16 +12,16 @@ from typing import Any
 import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_changes import UpdateLive
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.desired_domain import DesiredDomain
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.properties.domain_properties import (
+    DomainProperties,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.properties.tuning import CpuTune, MemTune
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.live import UpdateLive
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_update import (
     LiveUpdatePlan,
     plan_live,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.desired_domain import DesiredDomain
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.domain_properties import (
-    DomainProperties,
-)
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.tuning import CpuTune, MemTune
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 from lxml import etree
 

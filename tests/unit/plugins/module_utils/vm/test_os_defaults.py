@@ -15,12 +15,9 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import NotFoundError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.default_domain import Platform, select_platform
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.requirements import OsRequirements
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import DefineVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.default_domain import (
-    Platform,
-    select_platform,
-)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import DefineVm
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.vm.fake_context import TINY, FakePlanContext, make_plan, state, summaries

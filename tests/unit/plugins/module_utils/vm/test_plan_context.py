@@ -14,7 +14,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
     ValidationError,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor, connect
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.plan_context import PlanContext
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.context.plan_context import PlanContext
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 VM = "<domain type='test'><name>web01</name><memory>{}</memory><os><type>hvm</type></os></domain>"

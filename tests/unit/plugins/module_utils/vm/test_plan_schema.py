@@ -8,12 +8,12 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import Configure, DefineVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.default_domain import Platform
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import edit_metadata
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.domain_properties import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.default_domain import Platform
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import edit_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.properties.domain_properties import (
     DomainProperties,
 )
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import Configure, DefineVm
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import schema

@@ -9,7 +9,7 @@ import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.power import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.power import (
     PowerTransition,
     Resume,
     Start,

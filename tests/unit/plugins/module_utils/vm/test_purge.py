@@ -14,12 +14,12 @@ import pytest
 from ansible.module_utils.testing import patch_module_args
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import NAMESPACE
 from ansible_collections.kvmops.datacenter.plugins.module_utils._libvirt.domain_status import DomainStatus
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle import purge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.purge import check_moved, specs_to_purge
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import fleet_options
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import NAMESPACE
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
 from ansible_collections.kvmops.datacenter.plugins.modules import kvm_fleet
 
 from tests.unit.plugins.module_utils.domain_xml.corpus.driver import connection

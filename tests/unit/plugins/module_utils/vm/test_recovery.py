@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import Configure, SetMetadata
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import Configure, SetMetadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 
 from tests.unit.plugins.module_utils.vm.fake_context import (
     FakePlanContext,

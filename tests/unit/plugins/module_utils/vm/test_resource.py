@@ -19,8 +19,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Outcome
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.facts import read_vms
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.guest import addresses
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.facts import read_vms
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import (
     converge_vms,
     needs_wait,
@@ -28,7 +28,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.re
     vm_name_in_errors,
     wait_until_ready,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
 
 from tests.unit.plugins.module_utils.domain_xml.corpus.driver import connection
 from tests.unit.plugins.module_utils.vm.fake_context import journal_xml, metadata, spec, summaries

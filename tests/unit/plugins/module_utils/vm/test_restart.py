@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.plan import Plan
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import Configure
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import edit_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import Configure
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_update import RecordPendingChanges
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import edit_metadata
 
 from tests.unit.plugins.module_utils.vm.fake_context import (
     FakePlanContext,

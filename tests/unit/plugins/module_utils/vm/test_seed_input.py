@@ -16,11 +16,11 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.as_typed import VALUE, as_typed
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.text import to_json, to_yaml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec import vm_arguments
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.ignition import ignition_text
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.install_config import HOSTNAME
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.cloud_init import CloudInit, seed_files
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.hostname import hostname_for
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.argument_spec import vm_arguments
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.ignition import ignition_text
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.seed.cloud_init import CloudInit, seed_files
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.seed.hostname import hostname_for
 from hypothesis import example, given
 from hypothesis import strategies as st
 

@@ -10,13 +10,13 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec import vm_arguments
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.resource import fleet_options, fleet_specs
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import (
     VmSpec,
     check_list,
     check_vm_name,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.argument_spec import vm_arguments
 
 from tests.unit.plugins.module_utils.vm.fake_context import spec
 

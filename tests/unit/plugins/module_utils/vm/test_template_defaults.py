@@ -11,15 +11,13 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import Template
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import DefineVm, WriteSeed
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.option_schema import (
-    template_documentation,
-)
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.argument_spec import template_arguments
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.disk import source_of
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec import template_arguments
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.disk import source_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import Template
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import DefineVm, WriteSeed
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.option_schema import template_documentation
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.vm.fake_context import TINY, FakePlanContext, make_plan, summaries, volume

@@ -12,10 +12,10 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import ResizeVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.state import VolumeState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.live_changes import AttachLive
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import VolumeState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import ResizeVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.live import AttachLive
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 from tests.unit.plugins.module_utils.vm.fake_context import (

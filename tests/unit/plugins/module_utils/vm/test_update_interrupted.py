@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import Configure
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.disk import source_of
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.disk import source_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import Configure
 
 from tests.unit.plugins.module_utils.vm.fake_context import (
     FakePlanContext,

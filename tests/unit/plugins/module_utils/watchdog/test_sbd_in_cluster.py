@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from ansible_collections.kvmops.datacenter.plugins.module_utils._failover.corosync import parse_config
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster import fencing, resources, sbd
-from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.corosync import parse_config
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.layout import Layout
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.spec import cluster_options
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster.timeouts import compute_timeouts

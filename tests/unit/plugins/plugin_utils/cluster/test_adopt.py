@@ -12,11 +12,11 @@ import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core import entries
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.facts import vm_facts
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import VmSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.argument_spec import vm_arguments
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.desired_domain import DesiredDomain
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec import vm_arguments
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.desired_domain import DesiredDomain
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.facts import vm_facts
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._adopt import files
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._adopt.proof import proven
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.adopt import plan_adoption

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.controller import MODELS, Controller
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.controller import MODELS, Controller
 
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import (
     assert_valid,

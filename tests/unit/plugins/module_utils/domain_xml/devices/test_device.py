@@ -8,21 +8,21 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.device import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.device import (
     alias,
     alias_of,
     has_user_alias,
     name_of,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.disk import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.disk import (
     Disk,
     free_target,
     seed_disk,
     source_of,
     target_of,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.interface import Interface, mac_of
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.registry import BY_OPTION
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.interface import Interface, mac_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.registry import BY_OPTION
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 from tests.unit.plugins.module_utils.vm.fake_context import domain

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.disk import Disk
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.iotune import IoTune
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.disk import Disk
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.iotune import IoTune
 
 from tests.unit.plugins.module_utils.domain_xml.cases.disk.case_types import disk, with_image
 from tests.unit.plugins.module_utils.domain_xml.cases.disk.registry import CHANGED, INVALID, NEW

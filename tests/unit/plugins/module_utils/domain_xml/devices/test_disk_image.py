@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.options import argument, to_documentation
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.disk import Disk
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.disk import Disk
 
 from tests.unit.plugins.module_utils.domain_xml.cases.disk.case_types import with_image
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import converge, minimal_domain

@@ -8,8 +8,8 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.disk import Disk
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.iotune import TUNE
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.disk import Disk
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.iotune import TUNE
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.domain_xml.cases.disk.case_types import disk

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.disk import Disk
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.disk import Disk
 
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import converge, is_same_xml, minimal_domain
 

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.filesystem import shares_memory
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.registry import BY_OPTION
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.filesystem import shares_memory
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.registry import BY_OPTION
 
 from tests.unit.plugins.module_utils.domain_xml.cases.host_devices.case_types import SHARED_MEMORY
 from tests.unit.plugins.module_utils.domain_xml.cases.host_devices.filesystem import ALL_OPTIONS, DIRECTORY, NINE_P

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.common import Rom
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.filesystem import Daemon
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.registry import BY_OPTION
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.common import Rom
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.filesystem import Daemon
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.registry import BY_OPTION
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import to_xml
 
 from tests.unit.plugins.module_utils.domain_xml.cases.host_devices.case_types import MEMORY_SLOTS, SHARED_MEMORY

@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import NotFoundError, ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.common import Rom
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.interface import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.common import Rom
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.interface import (
     Bandwidth,
     Direct,
     Interface,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.interface_network import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.interface_network import (
     Filter,
     GuestOffloads,
     HostOffloads,

@@ -8,8 +8,8 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.spec import check_list
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.interface import Interface
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.interface import Interface
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import check_list
 
 from tests.unit.plugins.module_utils.domain_xml.cases.interface.case_types import MAC, MACVTAP, nic, nic_with_port
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import converge, is_same_xml, minimal_domain

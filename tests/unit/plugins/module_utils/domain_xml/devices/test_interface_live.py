@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.interface import Interface
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.interface import Interface
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.domain_xml.cases.interface.case_types import (

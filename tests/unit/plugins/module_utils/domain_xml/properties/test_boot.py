@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.boot import boot_first
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.properties.boot import boot_first
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 DISK = "<disk type='file' device='disk'><source file='/p/a'/><target dev='vda' bus='virtio'/>{}</disk>"

@@ -11,11 +11,11 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.desired_domain import DesiredDomain
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.domain_properties import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.desired_domain import DesiredDomain
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.memory_sizes import memory_max_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.properties.domain_properties import (
     DomainProperties,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.vcpus_memory import memory_max_of
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 from lxml import etree
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.fields import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.properties.fields import (
     cpu_map,
     format_cpuset,
     parse_cpuset,

@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB, MIB
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.domain_properties import (
-    DomainProperties,
-)
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.properties.vcpus_memory import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.memory_sizes import (
     memory_max_of,
     memory_of,
     same_memory,
+)
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.properties.domain_properties import (
+    DomainProperties,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 

@@ -14,15 +14,15 @@ import libvirt
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError, WaitTimeoutError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
-from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.usage.changes import WriteVolume
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.install import changes
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.install.changes import (
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import edit_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.volume.changes import WriteVolume
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.install import changes
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.install.changes import (
     CleanUpInstaller,
     StartInstaller,
     WaitForInstaller,
     WriteInstaller,
 )
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import edit_metadata
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml, to_xml
 
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import assert_valid

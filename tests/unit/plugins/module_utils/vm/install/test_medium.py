@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import read_metadata
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.requirements import OsRequirements
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import Template
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import DefineVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import Template
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import DefineVm
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import assert_valid

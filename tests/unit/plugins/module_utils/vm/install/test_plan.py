@@ -11,13 +11,13 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.metadata import edit_metadata, read_metadata
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.media.unattended import ScriptRequest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.scripts import Script
-from ansible_collections.kvmops.datacenter.plugins.module_utils._template.library.library import Template
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.changes import DefineVm
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.install.status import phase_of
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.lifecycle.state import VmState
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.metadata import edit_metadata, read_metadata
+from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.templates.library import Template
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import DefineVm
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.install_status import phase_of
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
 
 from tests.unit.plugins.module_utils.domain_xml.libvirt_helpers import assert_valid

@@ -11,8 +11,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.device import DeviceSpec
-from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.domain.devices.disk import Disk
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.device import DeviceSpec
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.devices.disk import Disk
 
 # (params, xml)
 NewCase = tuple[dict[str, Any], str]
