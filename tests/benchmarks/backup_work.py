@@ -19,8 +19,10 @@ import sys
 import time
 from collections.abc import Sequence
 from typing import Any, Callable
+from unittest.mock import patch
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import connect
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.backup.disk_image import DiskImage
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.backup.resource import converge_backups
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.backup.spec import BackupSpec
 
@@ -68,7 +70,9 @@ def nbdcopy(vm: str, target: str) -> None:
 def main() -> None:
     params = json.load(sys.stdin)
     vm, target = params["vm"], params["target"]
-    results: dict[str, Any] = {name: [] for name in ("full", "increment", "nbdcopy", "virtnbdbackup", "read")}
+    results: dict[str, Any] = {
+        name: [] for name in ("full", "increment", "qemu-nbd", "nbdcopy", "virtnbdbackup", "read")
+    }
 
     def empty() -> None:
         shutil.rmtree(target, ignore_errors=True)
@@ -82,6 +86,9 @@ def main() -> None:
             write = f'qemu-io -d /machine/peripheral/{params["alias"]}/virtio-backend "write -P 7 {offset} 4M"'
             call("virsh", "qemu-monitor-command", vm, "--hmp", write)
         results["increment"].append(seconds(lambda: back_up(vm, target, results["read"])))
+        empty()
+        with patch.object(DiskImage, "write", DiskImage.write_with_qemu):
+            results["qemu-nbd"].append(seconds(lambda: back_up(vm, target, [])))
         empty()
         results["nbdcopy"].append(seconds(lambda: nbdcopy(vm, target)))
         empty()

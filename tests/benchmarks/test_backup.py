@@ -49,8 +49,12 @@ def test_full_backup_and_increment(lab, run_module, host, table):
     table.add(
         "increment of 64 MiB", increment, f"{increment / full:.2f} x (target 0.2), reads {read:.2f} x, {memory:.0f} MiB"
     )
+    standard = min(found["qemu-nbd"])
+    table.add(
+        "full backup that qemu-nbd writes", standard, f"image_writer.py takes {full / standard:.2f} x (at most 0.8)"
+    )
     targets = {"nbdcopy": full <= 1.2 * copy, "virtnbdbackup": full <= other, "increment": increment <= full / 5}
-    targets.update(read=read <= 1.1, memory=memory < 200)
+    targets.update(read=read <= 1.1, memory=memory < 200, writer=full <= 0.8 * standard)
     assert [name for name, is_met in targets.items() if not is_met] == []
 
 

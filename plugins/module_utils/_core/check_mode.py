@@ -13,10 +13,9 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from .dataclass import dataclass
 from .deprecated import IGNORED, alias
 from .options import argument, to_documentation
 

@@ -12,6 +12,7 @@ from typing import Any, Callable
 
 from ansible.module_utils.basic import AnsibleModule, env_fallback
 
+from .ansible_internals import ModuleWithHooks
 from .arguments import argument_error
 from .as_typed import as_typed
 from .deprecated import current_arguments
@@ -35,10 +36,9 @@ def timeout_option(default: int = 120) -> dict[str, Any]:
     return {"timeout": {"type": "int", "default": default}}
 
 
-class KvmModule(AnsibleModule):
+class KvmModule(ModuleWithHooks):
     """An Ansible module that checks its arguments with `argument_error` before Ansible does."""
 
-    params: dict[str, Any]
     _error: str | None = None
 
     def __init__(self, argument_spec: dict[str, Any], **more: Any) -> None:
@@ -54,9 +54,8 @@ class KvmModule(AnsibleModule):
         if self._error:
             self.fail_json(msg=self._error)
 
-    def _load_params(self) -> None:
+    def prepare_arguments(self) -> None:
         """Replace deprecated arguments, and check the others as the user wrote them. Ansible converts them later."""
-        super()._load_params()
         use_python_with_libvirt(self.params)
         typed, errors = as_typed(self.argument_spec, self.params)
         errors += _given_twice(self.argument_spec, typed)
@@ -64,12 +63,9 @@ class KvmModule(AnsibleModule):
         arguments = {name: value for name, value in self.params.items() if not name.startswith("_ansible_")}
         self._error = errors[0] if errors else argument_error(self.argument_spec, arguments)
 
-    def _log_invocation(self) -> None:
-        """Log the arguments without secrets. Ansible misses those with line breaks or backslashes in suboptions."""
-        params = self.params
-        self.params = {} if self._error else redacted(self.argument_spec, params)
-        super()._log_invocation()
-        self.params = params
+    def arguments_to_log(self) -> dict[str, Any]:
+        """Leave out the secrets. Ansible misses those with line breaks or backslashes in suboptions."""
+        return {} if self._error else redacted(self.argument_spec, self.params)
 
     def run_command(self, args: list[str], environ_update: Mapping[str, str] | None = None) -> tuple[int, str, str]:
         """Run a program, and return its exit code and its complete output. `~` and `$` in arguments are not special."""

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from .dataclass import dataclass
 from .errors import ValidationError
 from .options import argument, to_documentation
 

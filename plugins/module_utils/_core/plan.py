@@ -16,11 +16,10 @@ import time
 from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager, nullcontext
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from itertools import groupby
 from typing import Any, Callable, Generic, TypeVar
 
-from .dataclass import dataclass
 from .errors import KvmError, PartlyAppliedError, ValidationError
 from .hypervisor import Hypervisor, libvirt_errors
 from .names import check_unique

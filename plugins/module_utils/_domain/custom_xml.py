@@ -14,9 +14,9 @@ import re
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from copy import deepcopy
+from dataclasses import dataclass
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._core.libs import etree
 from .._core.options import option

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 import uuid
+from dataclasses import dataclass
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._core.libs import etree
 from .._xml.xml import parse_xml

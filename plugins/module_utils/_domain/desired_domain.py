@@ -11,10 +11,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from copy import deepcopy
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
-from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._xml.fields import PropertyChange
 from .._xml.xml import insert_after_siblings, remove_element

@@ -6,10 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, Callable
 
-from .._core.dataclass import dataclass
 from .._xml.fields import Field
 from .._xml.xml import to_xml
 

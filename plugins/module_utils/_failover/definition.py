@@ -11,9 +11,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.libs import etree
 from .cib import child, set_values, values_of
 

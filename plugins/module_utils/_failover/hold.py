@@ -13,10 +13,9 @@ from __future__ import annotations
 import uuid
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any, Callable, Generic
 
-from .._core.dataclass import dataclass
 from .._core.errors import KvmError, ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Outcome, Plan, Resource, Spec, errors_of

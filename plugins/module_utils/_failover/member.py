@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
 
-from .._core.dataclass import dataclass
 from .._core.errors import KvmError, NotFoundError
 from .._core.hypervisor import Hypervisor
 from .._libvirt.cluster_records import read_membership

@@ -6,10 +6,8 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
-
-from .._core.dataclass import dataclass
 
 
 @dataclass(frozen=True)

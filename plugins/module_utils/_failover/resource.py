@@ -7,11 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.errors import KvmError, NotFoundError, ValidationError
 from .._core.hypervisor import Hypervisor, connect, libvirt_errors
 from .._core.locks import lock_vms

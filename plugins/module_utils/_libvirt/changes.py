@@ -8,9 +8,9 @@ Other changes are in the package of the type.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Change
 from .objects import ObjectType, inactive_xml

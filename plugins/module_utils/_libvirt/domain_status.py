@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.hypervisor import NO_DOMAIN, lookup_or_none
 
 # Power state by virDomainState. A domain in state 4 (shutting down) is still running, and in state 7 (suspended by the

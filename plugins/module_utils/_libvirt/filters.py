@@ -12,10 +12,10 @@ from __future__ import annotations
 import re
 import uuid
 from collections.abc import Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._core.hypervisor import NO_NWFILTER, Hypervisor, lookup_or_none
 from .._core.libs import etree

@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any, Callable
 
-from .._core.dataclass import dataclass
 from .._core.errors import NotFoundError
 from .._core.hypervisor import Hypervisor
 from .._core.libs import libvirt

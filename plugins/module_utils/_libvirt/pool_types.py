@@ -6,8 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-
-from .._core.dataclass import dataclass
+from dataclasses import dataclass
 
 # Devices with a file system, a partition table, or other content that libvirt detects are not formatted.
 NO_OVERWRITE = 4  # VIR_STORAGE_POOL_BUILD_NO_OVERWRITE

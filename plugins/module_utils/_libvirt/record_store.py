@@ -17,10 +17,10 @@ import os
 import zlib
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from .vm_record import FORMAT, Record, read_file, write_file
 

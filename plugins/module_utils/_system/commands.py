@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Change, PlanEntry

@@ -7,9 +7,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
-from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .files import read_text
 from .settings import setting

@@ -9,10 +9,10 @@ import hashlib
 import os
 import stat
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Change
 from .._core.text import HIDDEN

@@ -9,10 +9,9 @@ An interruption is possible at any time; `shared_import` describes how the next 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor
 from .._core.plan import Change

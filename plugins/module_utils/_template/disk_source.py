@@ -7,10 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import AbstractContextManager
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, Union
 
-from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._core.hypervisor import Hypervisor
 from .._storage.image.image_info import ImageInfo, PreparedImage

@@ -6,11 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
 
-from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._core.urls import public_url
 from .._storage.templates.library import is_url

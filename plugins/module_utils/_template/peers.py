@@ -11,11 +11,10 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Callable
 
-from .._core.dataclass import dataclass
 from .._core.errors import KvmError
 from .._core.hypervisor import Hypervisor, connect
 from .._core.timeout import call_with_timeout

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from .._core.dataclass import dataclass
 from .._core.errors import ValidationError
 from .._core.hypervisor import NO_STORAGE_VOL, Hypervisor, lookup_or_none
 from .._libvirt.streams import download_bytes

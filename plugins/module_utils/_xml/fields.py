@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from dataclasses import field as attribute
 from typing import Any, ClassVar
 
-from .._core.dataclass import dataclass
 from .._core.libs import etree
 from .._core.options import argument
 from .xml import Path

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from copy import deepcopy
+from dataclasses import dataclass
 from typing import Any
 
-from .._core.dataclass import dataclass
 from .._core.libs import etree
 from .._core.text import HIDDEN
 

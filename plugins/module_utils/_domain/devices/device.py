@@ -10,10 +10,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Callable, ClassVar
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.libs import etree
 from ..._core.options import option

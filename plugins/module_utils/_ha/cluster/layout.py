@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from itertools import combinations
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._failover.corosync import KEY, Section, cluster_name, links_of, nodes_of, parse_config, quorum_address
 from ..._failover.definition import is_true

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change

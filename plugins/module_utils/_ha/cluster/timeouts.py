@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
+from dataclasses import dataclass
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 
 # The token timeout for two nodes, and its increase for each additional node. The first are the defaults of Corosync.

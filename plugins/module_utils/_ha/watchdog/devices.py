@@ -9,8 +9,8 @@ import glob
 import os
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._system.files import read_text
 

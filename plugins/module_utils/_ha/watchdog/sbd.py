@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import os
 import re
+from dataclasses import dataclass
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._system.settings import setting

@@ -8,9 +8,9 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 
 # sbd needs up to 4 s to notice the loss of quorum. Pacemaker waits for twice the timeout, which must include these.

@@ -10,9 +10,9 @@ import os
 import re
 import zlib
 from collections.abc import Iterable
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change

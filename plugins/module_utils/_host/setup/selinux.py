@@ -8,9 +8,9 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.plan import Change
 from ..._storage.usage.image_names import mount_of, read_mounts
 from ..._system.commands import RunCommands, activated

@@ -12,9 +12,9 @@ from __future__ import annotations
 import glob
 import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from dataclasses import dataclass
 from ipaddress import ip_address, ip_interface, ip_network
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._failover.corosync import CONFIG, is_cluster, links_of, nodes_of, parse_config, quorum_address

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from ipaddress import ip_address, ip_interface
 from itertools import combinations, product
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._system.names import is_address
 from ..virtual.addresses import is_host_address

@@ -20,9 +20,9 @@ import shlex
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, PlanEntry
 from ..._system.files import WriteFile, deleted_files, read_text

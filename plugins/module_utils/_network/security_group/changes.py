@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import NO_NWFILTER, Hypervisor, lookup_or_none
 from ..._core.plan import Change, PlanEntry

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.subnets import parse_subnet
 from ..._libvirt.filters import check_group_name

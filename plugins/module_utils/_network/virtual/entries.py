@@ -10,10 +10,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.libs import etree
 from ..._xml.xml import parse_xml, to_xml
 from .addresses import addresses_in

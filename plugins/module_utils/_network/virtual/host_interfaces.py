@@ -9,9 +9,9 @@ import ipaddress
 import os
 import shutil
 from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 from urllib.parse import urlsplit
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 
 _INTERFACES = "/sys/class/net"

@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._libvirt.domains import all_domain_xml, running_domain_xml
 from ..._libvirt.objects import ObjectType, inactive_xml

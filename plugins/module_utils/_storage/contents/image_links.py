@@ -11,9 +11,9 @@ import re
 import stat
 import struct
 from collections.abc import Iterator
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..image.image import QCOW2_MAGIC
 from .state import described_volume

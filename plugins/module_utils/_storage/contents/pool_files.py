@@ -13,9 +13,9 @@ import os
 import stat
 from collections.abc import Mapping
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import NO_STORAGE_POOL, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt
 from ..._libvirt.pool_types import DIRECTORIES

@@ -19,10 +19,9 @@ import stat
 import time
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import NO_STORAGE_POOL, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt
 from ..._libvirt.pool_types import DIRECTORIES

@@ -7,11 +7,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import quote, urlsplit, urlunsplit
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.urls import public_url
 from .digest_lines import ALGORITHMS

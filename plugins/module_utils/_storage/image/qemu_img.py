@@ -9,8 +9,8 @@ import json
 import os
 import shutil
 from collections.abc import Sequence
+from dataclasses import dataclass
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor
 from .clusters import check_length

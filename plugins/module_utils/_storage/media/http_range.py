@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import http.client
 import re
+from dataclasses import dataclass
 from typing import Any
 from urllib.error import HTTPError, URLError
 
 from ansible.module_utils.urls import open_url
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from ..._core.timeout import call_with_timeout
 from ..._core.urls import public_url

@@ -11,9 +11,8 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from typing import Callable
-
-from ..._core.dataclass import dataclass
 
 SECTOR = 2048
 # Offset of the volume descriptors, and the number of bytes to read there.

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from .database import items, systems_by_id
 
 # Supported formats, the preferred one first.

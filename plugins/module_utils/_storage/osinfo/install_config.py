@@ -9,9 +9,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection
-from dataclasses import field
+from dataclasses import dataclass, field
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 
 

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import difflib
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any, Callable
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import NotFoundError
 from .database import items, systems_by_id
 

@@ -10,10 +10,9 @@ escaping, even between quotes of a shell. Therefore every value is validated fir
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Callable
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError
 from .database import glib, libosinfo
 from .install_config import InstallConfig, options_of, validate_config

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import errno
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import SYSTEM_ERROR, Hypervisor
 from ..._core.libs import etree, libvirt
 from ..._core.plan import Change, PlanEntry

@@ -15,10 +15,9 @@ import json
 import os
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import NO_STORAGE_VOL, Hypervisor, assume_created
 from ..._core.libs import libvirt

@@ -13,8 +13,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Sequence
-
-from ..._core.dataclass import dataclass
+from dataclasses import dataclass
 
 # Name of a LUN in udev and libvirt.
 _LUN = re.compile(r"\bip-.+?-iscsi-(?P<target>.+)-lun-(?P<lun>\d+)")

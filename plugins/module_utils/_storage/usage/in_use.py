@@ -13,9 +13,8 @@ from __future__ import annotations
 import os
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._libvirt.cluster_records import recorded_vms

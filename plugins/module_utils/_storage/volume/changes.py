@@ -8,10 +8,9 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ConflictError, KvmError, NotFoundError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import etree, libvirt

@@ -9,9 +9,9 @@ is complete. It is a normal volume, which is supported by every pool.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Room

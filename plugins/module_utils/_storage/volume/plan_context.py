@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import NotFoundError
 from ..._core.hypervisor import NO_SECRET, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any, BinaryIO
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt

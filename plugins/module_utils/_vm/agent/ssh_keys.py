@@ -8,8 +8,7 @@ from __future__ import annotations
 import base64
 import hashlib
 import re
-
-from ..._core.dataclass import dataclass
+from dataclasses import dataclass
 
 # Options, which can have spaces in quotes, the type, and the key.
 _LINE = re.compile(

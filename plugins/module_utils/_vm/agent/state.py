@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import base64
 import time
+from dataclasses import dataclass
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.units import MIB
 from ..guest import process

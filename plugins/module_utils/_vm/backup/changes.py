@@ -7,10 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, BinaryIO
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import DamagedError, KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms

@@ -18,10 +18,9 @@ import os
 import secrets
 import stat
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from hashlib import sha256
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import DamagedError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.text import printable

@@ -7,9 +7,8 @@ from __future__ import annotations
 
 import os
 from collections.abc import Collection
-from dataclasses import asdict
+from dataclasses import asdict, dataclass
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.locks import lock_vms

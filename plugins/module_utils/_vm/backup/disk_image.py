@@ -39,12 +39,18 @@ class DiskImage:
     def write(self, source: Export, progress: Progress) -> None:
         """Copy the disk. QEMU writes the image if it has to encrypt it, or to find the zeros of a raw disk."""
         if self._disk.secret or self._disk.layers[0].format != "qcow2":
-            with key_arguments(self._host, self._layers) as keys:
-                self._create(source.size, keys)
-                with served(self._host, self._label, [*keys, *_WRITING, image_name(self._layers, False)]) as sink:
-                    copy(source, sink, progress)
-            return
+            self.write_with_qemu(source, progress)
+        else:
+            self._write_in_one_pass(source, progress)
 
+    def write_with_qemu(self, source: Export, progress: Progress) -> None:
+        """Copy the disk through qemu-nbd. `finish` then reads the image again for its checksum."""
+        with key_arguments(self._host, self._layers) as keys:
+            self._create(source.size, keys)
+            with served(self._host, self._label, [*keys, *_WRITING, image_name(self._layers, False)]) as sink:
+                copy(source, sink, progress)
+
+    def _write_in_one_pass(self, source: Export, progress: Progress) -> None:
         def data(parts: Iterable[Part]) -> Iterator[bytes]:
             return (buffer for _offset, _length, buffer in read(source, parts, progress))
 

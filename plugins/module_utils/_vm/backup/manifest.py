@@ -12,12 +12,11 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, dataclass
 from datetime import datetime, timezone
 from hashlib import sha256
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import DamagedError
 from ..._core.text import to_json
 

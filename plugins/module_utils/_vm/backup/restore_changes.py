@@ -9,10 +9,9 @@ import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import DamagedError, KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt

@@ -9,9 +9,8 @@ Definitions do not change, so Pacemaker and the records on shared storage take n
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import WaitTimeoutError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, libvirt_errors, lookup_or_none
 from ..._core.locks import lock_vms

@@ -9,9 +9,9 @@ It continues if the run that started it is killed. Source: https://libvirt.org/f
 from __future__ import annotations
 
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import OPERATION_INVALID, Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import Change

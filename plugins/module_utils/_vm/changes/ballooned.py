@@ -9,9 +9,9 @@ The record is in the metadata of the live XML only, so it migrates with the VM, 
 from __future__ import annotations
 
 from copy import deepcopy
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
 from ..._core.units import parse_size

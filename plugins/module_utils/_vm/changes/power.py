@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import dataclass
 from typing import Any, Callable
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, ValidationError, WaitTimeoutError
 from ..._core.hypervisor import NO_DOMAIN, OPERATION_INVALID, Hypervisor
 from ..._core.libs import libvirt

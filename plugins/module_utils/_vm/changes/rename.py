@@ -10,10 +10,10 @@ they are defined again. Meanwhile, they are in the metadata of the VM.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._core.plan import Change, PlanEntry

@@ -11,9 +11,9 @@ import json
 import os
 import time
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change

@@ -8,9 +8,9 @@ from __future__ import annotations
 import base64
 import zlib
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._domain.metadata import edit_metadata, read_metadata
 from ..._storage.contents.trash import Deletion, pool_directories, read_part, why_no_trash

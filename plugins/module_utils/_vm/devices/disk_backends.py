@@ -8,10 +8,9 @@ _domain/devices/disk.py defines the options that select the source of an image.
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Callable
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.plan import Change
 from ..._core.units import MIB, format_size

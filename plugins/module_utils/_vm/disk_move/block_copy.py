@@ -8,9 +8,9 @@ This uses virDomainBlockCopy and virDomainBlockJobAbort. The copy continues if t
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import etree, libvirt

@@ -6,10 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.plan import Change, Plan
 from ..._core.units import MIB, format_size

@@ -10,10 +10,9 @@ import os
 import re
 import stat
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import DamagedError
 from ..._core.text import check_document, to_json
 from ..._core.units import MIB

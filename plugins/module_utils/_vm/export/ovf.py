@@ -11,10 +11,10 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 from xml.etree import ElementTree
 
-from ..._core.dataclass import dataclass
 from .hardware import Hardware, hardware_of
 from .source import Subject
 from .spec import TEMPLATE

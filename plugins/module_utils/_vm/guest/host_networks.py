@@ -11,10 +11,10 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any, Union
 
-from ..._core.dataclass import dataclass
 from ..._core.libs import libvirt
 from ..._core.local_addresses import local_addresses
 from ..._domain.devices.interface_network import mac_of

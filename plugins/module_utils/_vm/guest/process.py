@@ -8,9 +8,9 @@ from __future__ import annotations
 import base64
 import time
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import WaitTimeoutError
 from ..._core.units import MIB
 from .agent import Agent, count, field

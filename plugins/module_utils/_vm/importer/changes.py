@@ -10,11 +10,10 @@ import re
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from itertools import islice
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt

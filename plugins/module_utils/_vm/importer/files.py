@@ -12,11 +12,10 @@ import os
 import stat
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple, Union
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.units import MIB
 from ..._storage.image.archive import MAX_TEXT_SIZE, Archive, member_name

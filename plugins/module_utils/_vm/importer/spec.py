@@ -7,12 +7,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import unquote
 
 from ..._core.arguments import argument_error
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.text import check_xml_text
 from ..._domain.argument_spec import vm_arguments

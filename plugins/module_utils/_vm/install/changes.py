@@ -7,10 +7,9 @@ from __future__ import annotations
 
 import tempfile
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt

@@ -12,10 +12,9 @@ from __future__ import annotations
 import json
 import shutil
 import time
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import libvirt

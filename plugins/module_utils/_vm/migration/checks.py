@@ -12,10 +12,10 @@ from __future__ import annotations
 import os
 import socket
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlsplit
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt

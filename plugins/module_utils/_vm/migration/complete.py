@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import errno
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt

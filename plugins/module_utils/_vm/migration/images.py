@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from ..._core.dataclass import dataclass
 from ..._core.libs import etree
 from ..._domain.devices.disk import source_of, target_of
 from ..._storage.contents.state import VolumeState

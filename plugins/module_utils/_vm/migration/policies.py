@@ -10,10 +10,8 @@ until the rest can be sent within the maximum downtime. The numbers are those of
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any, Union
-
-from ..._core.dataclass import dataclass
 
 POST_COPY = "post_copy"
 ABORT = "abort"

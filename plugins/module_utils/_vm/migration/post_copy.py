@@ -11,9 +11,8 @@ lost, and the VM is restarted from disk on the destination.
 from __future__ import annotations
 
 import shlex
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt

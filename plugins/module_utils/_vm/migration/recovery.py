@@ -8,9 +8,9 @@ The VM on this host has a record of the migration in its metadata. The state of 
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, WaitTimeoutError
 from ..._core.hypervisor import Hypervisor, host_of
 from ..._core.plan import Change, Plan

@@ -7,10 +7,9 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import field, fields, replace
+from dataclasses import dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, Callable
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.names import check_name, check_unique
 from ..._core.text import check_xml_text

@@ -10,8 +10,8 @@ deleted if nothing is based on it, or merged with the only image that is based o
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
+from dataclasses import dataclass
 
-from ..._core.dataclass import dataclass
 from ..._storage.contents.state import chain
 
 

@@ -13,9 +13,9 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from copy import deepcopy
+from dataclasses import dataclass
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import etree, libvirt

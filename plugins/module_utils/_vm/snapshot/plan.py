@@ -8,11 +8,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from copy import deepcopy
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import NotFoundError, ValidationError
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan

@@ -11,11 +11,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from copy import deepcopy
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import KvmError, PartlyAppliedError
 from ..._core.hypervisor import Hypervisor, from_libvirt_error
 from ..._core.libs import libvirt

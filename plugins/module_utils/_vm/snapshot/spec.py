@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.errors import ValidationError
 from ..._core.names import check_name
 from ..current.snapshots import Snapshot

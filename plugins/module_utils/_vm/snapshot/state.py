@@ -6,12 +6,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import takewhile
 from typing import Any
 
-from ..._core.dataclass import dataclass
 from ..._core.hypervisor import Hypervisor
 from ..._domain.devices.disk import format_of, target_of, written_disks
 from ..._libvirt.domain_status import status_of
