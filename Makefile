@@ -26,7 +26,7 @@ test-next-ansible: venv ## run the unit tests and the quick lab tests with the n
 lint: venv ## check format, style, types, and documentation
 	@$(VENV)/python -m tools.run_tests lint
 
-unit: venv ## run unit tests, without libvirt or root
+unit: venv ## run unit tests, without libvirtd or root
 	@$(VENV)/python -m tools.run_tests unit
 
 bench: venv ## run benchmarks, and compare with other tools (root)

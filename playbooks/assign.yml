@@ -39,20 +39,16 @@
 
     - name: Find the VMs of the users
       kvmops.datacenter._plan:
-        planner: guests.show_desktops
+        planner: _jobs/provision/desktops.py:DESKTOPS
         read: __vm_fleet_read
         results: {fleet: vm_fleet_result}
       run_once: true
       register: __kvm_plan
 
     - name: Show the VMs of the users
-      ansible.builtin.include_tasks: "{{ __kvm_plan_step.file }}"
-      loop: "{{ __kvm_plan.steps[inventory_hostname] }}"
-      loop_control:
-        loop_var: __kvm_plan_step
-        label: "{{ __kvm_plan_step.name }}"
+      ansible.builtin.import_tasks: tasks/steps.yml
       vars:
-        __kvm_step: "{{ __kvm_plan_step }}"
+        __kvm_steps: "{{ __kvm_plan.steps[inventory_hostname] }}"
 
     - name: Update the rights of users
       ansible.builtin.import_tasks: tasks/access.yml

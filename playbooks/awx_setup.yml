@@ -1,9 +1,9 @@
 ---
-# Creates the job templates in vars/awx.yml, and all that they need, in AWX. Requires the collection awx.awx, see docs/awx.md.
+# Creates the job templates in vars/declarations.yml, and all that they need, in AWX. Requires the collection awx.awx, see docs/awx.md.
 - name: Set up AWX
   hosts: localhost
   gather_facts: false
-  vars_files: [vars/awx.yml]
+  vars_files: [vars/declarations.yml]
   vars:
     # sudo would remove the environment variables with the URL and the token of AWX.
     ansible_become: false

@@ -9,7 +9,7 @@
   tasks:
     - name: Check the inventory
       kvmops.datacenter._begin:
-        planners: [onboarding]
+        parts: [onboarding]
       run_once: true
       tags: [always]
 
@@ -54,7 +54,8 @@
   vars_files: [vars/roles.yml, vars/derived.yml]
   vars:
     __kvm_summary: true
-    __kvm_retired_host: "{{ kvm_retire_host }}"
+    __ha_watchdog_retired: "{{ kvm_retire_host }}"
+    __ha_watchdog_retired_is_lost: "{{ kvm_retire_unreachable | default(false) | bool }}"
   tasks:
     - name: Manage high availability
       ansible.builtin.import_tasks: tasks/site/ha.yml

@@ -11,8 +11,32 @@
       run_once: true
       tags: [always]
 
+    - name: Read the hosts
+      kvmops.datacenter._read:
+        planner: _jobs/wait.py:WAIT
+      register: __kvm_read
+
     - name: Select the VMs
-      ansible.builtin.import_tasks: tasks/wait/main.yml
+      kvmops.datacenter._plan:
+        planner: _jobs/wait.py:WAIT
+      run_once: true
+      register: __kvm_plan
+
+    - name: Apply the plan
+      ansible.builtin.import_tasks: tasks/steps.yml
+      vars:
+        __kvm_steps: "{{ __kvm_plan.steps[inventory_hostname] }}"
+
+    - name: Wait for the guests
+      kvmops.datacenter.kvm_fleet:
+        vms: "{{ __kvm_plan.hosts[inventory_hostname].vms }}"
+        must_exist: "{{ __kvm_plan.hosts[inventory_hostname].names }}"
+        defaults:
+          state: running
+          wait_for: "{{ kvm_wait_for | default('ssh') }}"
+          timeout: "{{ kvm_wait_timeout | default(300) }}"
+        uri: "{{ kvm_uri | default(omit) }}"
+      when: inventory_hostname in __kvm_plan.hosts
 
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

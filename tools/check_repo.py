@@ -99,7 +99,7 @@ def site_problems(root: Path) -> Iterator[str]:
     roles = [yaml.safe_load(file.read_text(encoding="utf-8")) for file in sorted(root.glob("roles/*/tasks/*.yml"))]
     lists = [*(play.get("tasks", []) for play in plays), *roles]
     used = {name.rpartition(".")[2] for tasks in lists for task in tasks_in(tasks) for name in task}
-    planners = "".join(map(text_of, root.glob("plugins/plugin_utils/_cluster/*.py")))
+    planners = "".join(map(text_of, root.glob("plugins/plugin_utils/_jobs/**/*.py")))
     used |= set(re.findall(r'host\.require\(\s*"(\w+)"', planners))
     required = {name for name in modules(root) if not name.endswith("_info")} - NOT_IN_SITE
     yield from (f"playbooks/site.yml: no task uses {name}" for name in sorted(required - used))

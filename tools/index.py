@@ -59,7 +59,7 @@ def module(name: str) -> Any:
 def entry_options() -> dict[str, Any]:
     """Return the options of the entries of inventories, without the defaults of a template."""
     found = {}
-    for entry_type, source in module("plugin_utils._entries").GENERATED.items():
+    for entry_type, source in module("plugin_utils._variables.entries").GENERATED.items():
         path, _colon, name = source.partition(":")
         options = getattr(module(f"module_utils.{path}"), name)
         options = options() if callable(options) else options
@@ -79,13 +79,13 @@ def generate() -> dict[Path, str]:
             name="INDEX",
             data=vm,
         ),
-        ROOT / "plugins/plugin_utils/_entry_options.py": TEXT.format(
+        ROOT / "plugins/plugin_utils/_variables/entry_options.py": TEXT.format(
             title="Options of the networks, storage pools, and templates of an inventory.",
             source="the argument specs of the modules",
             name="OPTIONS",
             data=entries,
         ),
-        **dict(variables.generate(module("plugin_utils._play.declarations"))),
+        **dict(variables.generate(module("plugin_utils._variables.declarations"))),
     }
 
 

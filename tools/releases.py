@@ -108,7 +108,7 @@ def _variables(root: Path) -> Iterator[Name]:
     pattern = re.compile(rf"\b(?:{prefixes})_\w+")
     cells = re.findall(r"^\| (`.*?) \|", _text(root, "docs/*.md", "roles/*/README.md"), re.MULTILINE)
     code = _text(root, "playbooks/**/*.yml", "roles/**/*.yml", "plugins/module_utils/_core/deprecated.py")
-    code += _text(root, "plugins/plugin_utils/_cluster/*.py")
+    code += _text(root, "plugins/plugin_utils/_cluster/*.py", "plugins/plugin_utils/_jobs/**/*.py")
     modules = {file.stem for file in root.glob("plugins/modules/*.py")}
     used = set(pattern.findall(code)) - modules
     yield from (("variable", name) for name in pattern.findall(" ".join(cells)) if name in used)

@@ -17,7 +17,7 @@ class ActionModule(ActionBase):
     _requires_connection = False
 
     def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
-        """Check the control node and the variables, and return the planners whose role is `used`."""
+        """Check the control node and the variables, and return the parts that are `used`."""
         super().run(tmp, task_vars)
         # Ansible only warns about requires_ansible of meta/runtime.yml.
         version = task_vars["ansible_version"]
@@ -29,13 +29,12 @@ class ActionModule(ActionBase):
             )
             return {"failed": True, "msg": message}
         from ..module_utils._core.errors import KvmError
-        from ..plugin_utils import _summary
-        from ..plugin_utils._cluster.plan import refuse
-        from ..plugin_utils._play import survey
-        from ..plugin_utils._play.bmcs import hosts_with_bmc
-        from ..plugin_utils._play.hosts import Play, planner_module
-        from ..plugin_utils._play.results import failure
-        from ..plugin_utils._self_service.launch import check_launch
+        from ..plugin_utils._engine import summary, survey
+        from ..plugin_utils._engine.bmcs import hosts_with_bmc
+        from ..plugin_utils._engine.play import Play
+        from ..plugin_utils._engine.results import failure
+        from ..plugin_utils._jobs.self_service.launch import check_launch
+        from ..plugin_utils._jobs.site import used_parts
 
         if "job_template" in self._task.args:
             extra_vars = self._task.get_variable_manager().extra_vars
@@ -43,20 +42,10 @@ class ActionModule(ActionBase):
                 check_launch(self._task.args["job_template"], extra_vars, context.CLIARGS.get("subset"))
             except KvmError as error:
                 return failure(error)
-        _summary.begin()
+        summary.begin()
         play = Play(self._task, self._templar, task_vars)
         survey.begin(dict(hosts_with_bmc(play)))
-        modules = {name: planner_module(name) for name in self._task.args.get("planners", ())}
         try:
-            hosts = {
-                name: [host for host in play.batch if play.is_enabled(host, module)] for name, module in modules.items()
-            }
-            refuse(problem for name, module in modules.items() for problem in play.problems(hosts[name], module))
+            return {"changed": False, "used": used_parts(play, self._task.args.get("parts", ()))}
         except KvmError as error:
             return failure(error)
-        used = [
-            name
-            for name, module in modules.items()
-            if any(getattr(module, "is_used", bool)(play.settings(host, module)) for host in hosts[name])
-        ]
-        return {"changed": False, "used": used}

@@ -8,19 +8,18 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from ansible.module_utils.common.yaml import yaml_load
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._core.errors import KvmError, ValidationError
 from ..module_utils._core.text import to_json
-from ..plugin_utils._action import Result
-from ..plugin_utils._atomic_download import AtomicDownload
-from ..plugin_utils._drift import record, text
-from ..plugin_utils._drift.findings import Expected, Unknown
-from ..plugin_utils._drift.result import summarize
-from ..plugin_utils._play.declarations import ROOT
-from ..plugin_utils._play.hosts import Play, planner_module
-from ..plugin_utils._play.results import failure
+from ..plugin_utils._actions.atomic_download import AtomicDownload
+from ..plugin_utils._actions.module_action import Result
+from ..plugin_utils._engine.drift import record
+from ..plugin_utils._engine.drift.findings import Expected, Unknown
+from ..plugin_utils._engine.play import Play
+from ..plugin_utils._engine.results import failure
+from ..plugin_utils._jobs.drift import text
+from ..plugin_utils._jobs.drift.result import summarize
 
 _FAILED = "ansible_failed_result"
 
@@ -43,11 +42,10 @@ class ActionModule(ActionBase):
         record.record([Expected(list(play.all), [])])
         groups: dict[int, Expected] = {}
         for host in play.all:
-            rules = play.settings(host, planner_module("drift"))["drift_accept"]
+            rules = play.settings(host)["drift_accept"]
             groups.setdefault(id(rules), Expected([], list(map(_rule, rules or ())))).hosts.append(host)
         record.record(groups.values())
-        (site,) = yaml_load((ROOT / "playbooks" / "site.yml").read_bytes())
-        return {"planners": site["tasks"][0]["kvmops.datacenter._begin"]["planners"]}
+        return {}
 
     def _failed(self, play: Play) -> Result:
         message = play.variables(play.host).get(_FAILED, {}).get("msg") or "stopped by the error of another host"
@@ -56,7 +54,7 @@ class ActionModule(ActionBase):
         return {}
 
     def _result(self, play: Play) -> Result:
-        settings = play.settings(play.host, planner_module("drift"))
+        settings = play.settings(play.host)
         drift = summarize(record.recorded()) or {}
         output = drift if settings["drift_format"] == "json" else text.lines(drift)
         if settings["drift_file"]:

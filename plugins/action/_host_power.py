@@ -8,11 +8,11 @@ from __future__ import annotations
 from typing import Any
 
 from ..module_utils._core.errors import KvmError
-from ..plugin_utils._action import ModuleAction, Result
-from ..plugin_utils._play import survey
-from ..plugin_utils._play.bmcs import bmcs_of
-from ..plugin_utils._play.hosts import Play
-from ..plugin_utils._play.results import failure
+from ..plugin_utils._actions.module_action import ModuleAction, Result
+from ..plugin_utils._engine import survey
+from ..plugin_utils._engine.bmcs import bmcs_of
+from ..plugin_utils._engine.play import Play
+from ..plugin_utils._engine.results import failure
 
 
 class ActionModule(ModuleAction):

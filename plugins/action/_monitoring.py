@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ..plugin_utils._action import ModuleAction
+from ..plugin_utils._actions.module_action import ModuleAction
 
 
 class ActionModule(ModuleAction):

@@ -12,12 +12,15 @@ from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._core.errors import KvmError, ValidationError
+from ..module_utils._core.facts import Facts
 from ..module_utils._core.interpreter import SYSTEM_PYTHON
-from ..plugin_utils._action import Result
-from ..plugin_utils._cluster.picture import Facts, Power
-from ..plugin_utils._play import survey
-from ..plugin_utils._play.hosts import Play, planner_module
-from ..plugin_utils._play.results import failure, with_variables
+from ..plugin_utils._actions.module_action import Result
+from ..plugin_utils._ansible import internals
+from ..plugin_utils._engine import survey
+from ..plugin_utils._engine.picture import Power
+from ..plugin_utils._engine.planner import load_planner
+from ..plugin_utils._engine.play import Play
+from ..plugin_utils._engine.results import failure, with_variables
 
 # ssh has the same exit code for a machine that is off, and for one that runs and rejects the login.
 _REJECTED = ("Permission denied", "Host key verification failed")
@@ -26,7 +29,7 @@ _PYTHONS = [SYSTEM_PYTHON, "python3"]
 
 
 class _Host:
-    """The `Reader` of plugin_utils/_cluster/plan.py."""
+    """The `Reader` of plugin_utils/_engine/plan.py."""
 
     def __init__(self, action: ActionModule, task_vars: Any, settings: Facts, active: Sequence[str]) -> None:
         self._action, self._variables = action, task_vars
@@ -79,24 +82,24 @@ class ActionModule(ActionBase):
     def run(self, tmp: Any = None, task_vars: Any = None) -> Result:
         """Call the reader. Invalid variables are no failure here: the planner reports them once for all hosts."""
         super().run(tmp, task_vars)
-        name, _dot, function = self._task.args["reader"].partition(".")
-        module, play = planner_module(name), Play(self._task, self._templar, task_vars)
-        result: Result = {"changed": False, "task": self._task._uuid, "enabled": False, "survey": -1}
+        planner = load_planner(self._task.args["planner"])
+        play = Play(self._task, self._templar, task_vars)
+        result: Result = {"changed": False, "task": internals.id_of(self._task), "enabled": False, "survey": -1}
         try:
-            play.check_together(module)
+            play.check_together(planner)
         except KvmError as error:
             return failure(error)
         try:
-            members = play.members(play.host, module)
-            host = _Host(self, task_vars, play.settings(play.host, module), [])
+            members = play.members(play.host, planner)
+            host = _Host(self, task_vars, play.settings(play.host, planner), [])
             batch = [name for name in play.batch if name in play.active and name in members]
             answers = survey.take_part(host, members, batch, lambda: play.is_lost(play.host))
             host.power, result["survey"] = answers.power(members), answers.number
             off = host.power.off
-            if play.host in off or not play.is_enabled(play.host, module):
+            if play.host in off or not play.is_enabled(play.host, planner):
                 return {**result, "skipped_as_off": play.host in off}
             host.active = [name for name in members if name in play.active and name not in off]
-            facts = getattr(module, function)(host)
+            facts = dict(planner.read(host))
         except ValidationError as error:
             return {**result, "enabled": True, "invalid": str(error)}
         except KvmError as error:

@@ -3,42 +3,42 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Action plugin of _registration.
 
-Tokens and requests never become results or variables: the answers of the hosts go to files that Ansible deletes, and
+Tokens and requests never become results or variables: the answers of the hosts go to the store of the run, and
 the action shows its text itself. A callback would also quote and fold the text that users must copy.
 """
 
 from __future__ import annotations
 
-import json
 import secrets
 from collections.abc import Iterable
 from functools import cached_property
 from pathlib import Path
 from typing import Any
-from urllib.parse import quote
 
-from ansible import constants
 from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._core.errors import KvmError, ValidationError
+from ..module_utils._core.facts import Facts
+from ..module_utils._core.selection import words_of
 from ..module_utils._host.registration.request import fingerprint
-from ..plugin_utils import _summary
-from ..plugin_utils._action import Result
-from ..plugin_utils._cluster.picture import Facts, words_of
-from ..plugin_utils._cluster.plan import refuse
-from ..plugin_utils._play.declarations import variable_errors
-from ..plugin_utils._play.hosts import Play, planner_module
-from ..plugin_utils._play.results import failure
-from ..plugin_utils._registration import invitations
-from ..plugin_utils._registration.approver import Approver
-from ..plugin_utils._registration.files import create_file
-from ..plugin_utils._registration.hosts import Hosts
-from ..plugin_utils._registration.openssh import new_token
-from ..plugin_utils._registration.snippets import framed, snippets
+from ..plugin_utils._actions.module_action import Result
+from ..plugin_utils._ansible import internals
+from ..plugin_utils._engine import store, summary
+from ..plugin_utils._engine.plan import refuse
+from ..plugin_utils._engine.play import Play
+from ..plugin_utils._engine.results import failure
+from ..plugin_utils._jobs.registration import invitations
+from ..plugin_utils._jobs.registration.approver import Approver
+from ..plugin_utils._jobs.registration.files import create_file
+from ..plugin_utils._jobs.registration.hosts import Hosts
+from ..plugin_utils._jobs.registration.openssh import new_token
+from ..plugin_utils._jobs.registration.snippets import framed, snippets
+from ..plugin_utils._variables.declarations import variable_errors
 
 _NOBODY = "!all"
+_ANSWER: store.Value[Facts] = store.Value("registration")
 
 
 def _show(lines: Iterable[str]) -> None:
@@ -47,19 +47,15 @@ def _show(lines: Iterable[str]) -> None:
         Display().display(text)
 
 
-def _answer_of(host: str) -> Path:
-    return Path(constants.DEFAULT_LOCAL_TMP, f"kvmops-registration-{quote(host, safe='')}")
-
-
 class ActionModule(ActionBase):
     def run(self, tmp: Any = None, task_vars: Any = None) -> Result:
         """Run a phase."""
         super().run(tmp, task_vars)
         self._variables, self._play = task_vars, Play(self._task, self._templar, task_vars)
-        self._settings = self._play.settings(self._play.host, planner_module("power"))
-        self._hosts = Hosts(self._task.get_variable_manager()._inventory, task_vars)
+        self._settings = self._play.settings(self._play.host)
+        self._hosts = Hosts(internals.inventory_of(self._task), task_vars)
         try:
-            return {"changed": False, **getattr(self, f"_phase_{self._task.args['phase']}")()}
+            return {"changed": False, **PHASES[self._task.args["phase"]](self)}
         except KvmError as error:
             return failure(error)
         except OSError as error:
@@ -68,12 +64,12 @@ class ActionModule(ActionBase):
     def _module(self, **arguments: Any) -> Result:
         arguments["phase"] = self._task.args["phase"]
         result: Result = self._execute_module("kvmops.datacenter._registration", arguments, task_vars=self._variables)
-        _summary.record(_summary.changes_in("_registration", arguments, result, self._play.host))
+        summary.record(summary.changes_in("_registration", arguments, result, self._play.host))
         return result
 
     @cached_property
     def _answers(self) -> dict[str, Facts]:
-        found = {host: json.loads(_answer_of(host).read_bytes()) for host in self._play.batch}
+        found = {host: _ANSWER.get(host) for host in self._play.batch}
         if not any(found.values()):
             raise KvmError(f"{', '.join(found)} did not answer; add a machine that runs to the group kvm_receivers.")
         return {host: answer for host, answer in found.items() if answer}
@@ -86,19 +82,19 @@ class ActionModule(ActionBase):
         refuse(variable_errors(self._variables))
         _show(f"{host} did not answer. Its invitations and requests are unknown." for host in self._silent)
 
-    def _phase_read(self) -> Result:
+    def read(self) -> Result:
         """A host that does not answer stays in the play."""
         try:
             result = self._module()
         except AnsibleConnectionFailure as error:
             result = {"skipped": True, "msg": str(error)}
-        _answer_of(self._play.host).write_text(json.dumps(result.pop("host", {})), encoding="utf-8")
+        _ANSWER.put(result.pop("host", {}), self._play.host)
         return result
 
-    def _phase_remove(self) -> Result:
+    def remove(self) -> Result:
         return self._module(remove=self._task.args["remove"])
 
-    def _phase_choose(self) -> Result:
+    def choose(self) -> Result:
         self._begin()
         entries, words = invitations.read_entries(self._answers), words_of(self._settings["invite_revoke"])
         if words:
@@ -113,11 +109,11 @@ class ActionModule(ActionBase):
             raise ValidationError(f"{', '.join(self._answers)}: no SSH server for new hosts; install OpenSSH.")
         return {"receiver": servers[0], "remove": {}}
 
-    def _phase_invite(self) -> Result:
+    def invite(self) -> Result:
         host, seconds, dest = self._play.host, self._settings["invite_valid_for"], self._settings["invite_dest"]
         clients = self._hosts.client(host), self._answers[host]["keys"], self._hosts.typical_client()
         values = invitations.invitation_values(self._settings, *clients)
-        name, (token, key) = f"inv-{secrets.token_hex(4)}", new_token(constants.DEFAULT_LOCAL_TMP)
+        name, (token, key) = f"inv-{secrets.token_hex(4)}", new_token(store.new_directory())
         files, directory = snippets(token, **values), Path(dest or "", name).expanduser().absolute()
         # A token that cannot be saved must not become valid.
         for file, text in files.items() if dest and not self._task.check_mode else ():
@@ -133,7 +129,7 @@ class ActionModule(ActionBase):
         _show([*shown, head, *trust, "Use one of the four texts on the host as root, then run the playbook approve."])
         return result
 
-    def _phase_approve(self) -> Result:
+    def approve(self) -> Result:
         self._begin()
         if (
             self._settings["approve_fingerprints"]
@@ -145,13 +141,23 @@ class ActionModule(ActionBase):
         writes = approver.plan()
         if not self._task.check_mode:
             writes.apply()
-        _summary.record(_summary.Change("", "control node", text) for text in writes.summaries)
+        summary.record(summary.Change("", "control node", text) for text in writes.summaries)
         _show(approver.notes)
         diff = [{"before": "", "after": text, "after_header": str(path)} for path, text in writes.files.items()]
         return {"changed": bool(writes.summaries), "files": [str(path) for path in writes.files], "diff": diff}
 
-    def _phase_confirm(self) -> Result:
+    def confirm(self) -> Result:
         approver = Approver(self._settings, self._hosts, self._answers)
         remove, clusters = approver.confirm(self._task.check_mode)
         _show(approver.notes)
         return {"remove": remove, "onboard": ",".join(clusters) or _NOBODY}
+
+
+PHASES = {
+    "read": ActionModule.read,
+    "choose": ActionModule.choose,
+    "invite": ActionModule.invite,
+    "approve": ActionModule.approve,
+    "confirm": ActionModule.confirm,
+    "remove": ActionModule.remove,
+}

@@ -12,20 +12,21 @@ from typing import Any, Optional, cast
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._core.errors import KvmError
-from ..plugin_utils._action import Result
-from ..plugin_utils._cluster import report as reader
-from ..plugin_utils._cluster.picture import Cluster
-from ..plugin_utils._cluster.plan import refuse
-from ..plugin_utils._drift.record import recorded
-from ..plugin_utils._drift.result import summarize
-from ..plugin_utils._play.hosts import Play
-from ..plugin_utils._play.results import failure
-from ..plugin_utils._report import files, text
-from ..plugin_utils._report.build import build_report
-from ..plugin_utils._report.model import Drift
-from ..plugin_utils._report.options import Options, read_options
-from ..plugin_utils._report.questions import questions
-from ..plugin_utils._report.site import Site, site_of
+from ..plugin_utils._actions.module_action import Result
+from ..plugin_utils._ansible import internals
+from ..plugin_utils._engine.drift.record import recorded
+from ..plugin_utils._engine.picture import Cluster
+from ..plugin_utils._engine.plan import refuse
+from ..plugin_utils._engine.planner import PLAYBOOK
+from ..plugin_utils._engine.play import Play
+from ..plugin_utils._engine.results import failure
+from ..plugin_utils._jobs.drift.result import summarize
+from ..plugin_utils._jobs.report import files, text
+from ..plugin_utils._jobs.report.build import build_report
+from ..plugin_utils._jobs.report.model import Drift
+from ..plugin_utils._jobs.report.options import Options, read_options
+from ..plugin_utils._jobs.report.questions import questions
+from ..plugin_utils._jobs.report.site import Site, site_of
 
 _OVERVIEW, _DETAILS = "__kvm_report_overview", "__kvm_report_details"
 
@@ -40,8 +41,8 @@ class ActionModule(ActionBase):
             return {"changed": False, **task_vars[_OVERVIEW]["silent"]}
         play = Play(self._task, self._templar, task_vars)
         try:
-            refuse(play.problems(play.batch, reader))
-            options = read_options(play.settings(play.host, reader))
+            refuse(play.problems(play.batch, PLAYBOOK))
+            options = read_options(play.settings(play.host))
             site = self._site(play, {"details": _DETAILS} if phase == "write" else {})
             if phase == "write":
                 return self._write(site, options)
@@ -50,15 +51,15 @@ class ActionModule(ActionBase):
             return failure(error)
 
     def _site(self, play: Play, results: dict[str, str]) -> Site:
-        clusters = play.clusters(reader, _OVERVIEW, results, {})
+        clusters = play.clusters(PLAYBOOK, play.registered(_OVERVIEW), results)
         refuse(host.facts.get("invalid", "") for cluster in clusters for host in cluster.hosts.values())
         # An earlier task of the play can have lost all hosts of a cluster.
         known = {name for cluster in clusters for name in (*cluster.members, *cluster.off)}
-        lost = dict.fromkeys(tuple(play.members(name, reader)) for name in play.all if name not in known)
-        empty = Cluster((), {}, settings_of=lambda name: play.settings(name, reader))
+        lost = dict.fromkeys(tuple(play.members(name, PLAYBOOK)) for name in play.all if name not in known)
+        empty = Cluster((), {}, settings_of=play.settings)
         empty = replace(empty, groups=play.variables(play.host)["groups"])
         clusters += [replace(empty, members=names, outside=set(names) - set(play.all)) for names in lost]
-        groups = self._task.get_variable_manager()._inventory.groups
+        groups = internals.inventory_of(self._task).groups
         return site_of(clusters, {name: [up.name for up in group.parent_groups] for name, group in groups.items()})
 
     def _write(self, site: Site, options: Options) -> Result:

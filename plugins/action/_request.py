@@ -9,9 +9,10 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
-from ..plugin_utils._action import Result
-from ..plugin_utils._cluster.picture import Facts
-from ..plugin_utils._self_service.phases import Phases, RequestPlay
+from ..module_utils._core.facts import Facts
+from ..plugin_utils._actions.module_action import Result
+from ..plugin_utils._engine.play import Play
+from ..plugin_utils._jobs.self_service.phases import Phases
 from . import _read
 
 
@@ -30,11 +31,8 @@ class ActionModule(_read.ActionModule):
             discovered.update(result.pop("ansible_facts", {}))
             return dict(result)
 
-        play, extra_vars = (
-            RequestPlay(self._task, self._templar, task_vars),
-            self._task.get_variable_manager().extra_vars,
-        )
-        phases = Phases(play, call, bool(self._task.check_mode), extra_vars)
+        play = Play(self._task, self._templar, task_vars)
+        phases = Phases(play, call, bool(self._task.check_mode), self._task.get_variable_manager().extra_vars)
         self._task.environment = [*(self._task.environment or ()), phases.environment()]
         result = phases.run(self._task.args["phase"])
         return {"changed": False, **result, **({"ansible_facts": discovered} if discovered else {})}

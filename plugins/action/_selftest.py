@@ -11,10 +11,11 @@ from ansible.plugins.action import ActionBase
 
 from ..module_utils._core.errors import KvmError
 from ..module_utils._core.text import to_json
-from ..plugin_utils import _selftest_report
-from ..plugin_utils._action import Result
-from ..plugin_utils._play.declarations import versions
-from ..plugin_utils._play.hosts import Play, planner_module
+from ..plugin_utils._actions.module_action import Result
+from ..plugin_utils._engine.play import Play
+from ..plugin_utils._jobs.selftest import report
+from ..plugin_utils._jobs.selftest.planner import SELFTEST, report_file
+from ..plugin_utils._variables.declarations import versions
 from .kvm_migrate import destination_options
 
 _RESULTS = {name: f"__kvm_selftest_{name}" for name in ("checks", "data", "links", "end")}
@@ -38,13 +39,14 @@ class ActionModule(ActionBase):
 
     def _report(self, task_vars: Any) -> Result:
         """Return the `lines` for the user, and the `problem` with which the playbook fails."""
-        play, planner = Play(self._task, self._templar, task_vars), planner_module("selftest")
-        report = _selftest_report.document(play.clusters(planner, "__kvm_read", _RESULTS, {}), versions(task_vars))
-        lines = _selftest_report.lines(report)
-        problem = f"Failed checks: {report['failures']}. See the table above." if report["failures"] else ""
+        play = Play(self._task, self._templar, task_vars)
+        clusters = play.clusters(SELFTEST, play.registered("__kvm_read"), _RESULTS)
+        document = report.document(clusters, versions(task_vars))
+        lines = report.lines(document)
+        problem = f"Failed checks: {document['failures']}. See the table above." if document["failures"] else ""
         try:
-            file = planner.report_file(play.settings(play.host, planner))
-            file.write(to_json(report).encode())
+            file = report_file(play.settings(play.host))
+            file.write(to_json(document).encode())
             lines.append(f"For a bug report: {file.path}")
         except (KvmError, OSError) as error:
             problem = f"{problem} kvm_selftest_report was not written: {error}".strip()

@@ -12,15 +12,15 @@ import time
 from pathlib import Path
 from typing import Any
 
-from ansible import constants
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._core.errors import KvmError, ValidationError
-from ..plugin_utils import _bundle
-from ..plugin_utils._action import Result
-from ..plugin_utils._play.declarations import versions
-from ..plugin_utils._play.hosts import Play, planner_module
-from ..plugin_utils._play.results import failure
+from ..plugin_utils._actions.module_action import Result
+from ..plugin_utils._engine import store
+from ..plugin_utils._engine.play import Play
+from ..plugin_utils._engine.results import failure
+from ..plugin_utils._jobs import support_bundle
+from ..plugin_utils._variables.declarations import versions
 
 _MAX_DAYS = 365
 
@@ -30,7 +30,7 @@ class ActionModule(ActionBase):
         """Run a phase."""
         super().run(tmp, task_vars)
         self._play = Play(self._task, self._templar, task_vars)
-        self._settings = self._play.settings(self._play.host, planner_module("power"))
+        self._settings = self._play.settings(self._play.host)
         phase = {"begin": self._begin, "collect": self._collect, "pack": self._pack}[self._task.args["phase"]]
         try:
             return {"changed": False, **phase(task_vars)}
@@ -55,13 +55,13 @@ class ActionModule(ActionBase):
         if not self._task.check_mode:
             self._directory().mkdir(0o700, parents=True, exist_ok=True)
             tempfile.TemporaryFile(dir=self._directory()).close()
-        return {"staging": tempfile.mkdtemp(dir=constants.DEFAULT_LOCAL_TMP), "directory": str(self._directory())}
+        return {"staging": store.new_directory(), "directory": str(self._directory())}
 
     def _collect(self, task_vars: Any) -> Result:
         """A host whose module fails stays in the play, and the bundle has its error."""
         result = self._execute_module("kvmops.datacenter._support_bundle", self._options(), task_vars=task_vars)
         answer = {key: str(result[key]) for key in ("packed", "msg") if key in result}
-        _bundle.answer_of(Path(self._task.args["staging"]), self._play.host).write_text(json.dumps(answer))
+        support_bundle.answer_of(Path(self._task.args["staging"]), self._play.host).write_text(json.dumps(answer))
         return {"ansible_facts": result.get("ansible_facts", {})}
 
     def _pack(self, task_vars: Any) -> Result:
@@ -71,8 +71,8 @@ class ActionModule(ActionBase):
         descriptor, partial = tempfile.mkstemp(dir=path.parent, prefix=name, suffix=".part")
         os.close(descriptor)
         try:
-            manifest = _bundle.write_archive(partial, name, staging, self._play.all, versions(task_vars))
+            manifest = support_bundle.write_archive(partial, name, staging, self._play.all, versions(task_vars))
             os.replace(partial, path)
         finally:
             Path(partial).unlink(missing_ok=True)
-        return {"path": str(path), "lines": _bundle.summary(path, manifest)}
+        return {"path": str(path), "lines": support_bundle.summary(path, manifest)}

@@ -11,9 +11,9 @@ import os
 from typing import Any
 
 from ..module_utils._core.errors import KvmError, ValidationError
-from ..plugin_utils._action import ModuleAction, Result
-from ..plugin_utils._atomic_download import AtomicDownload
-from ..plugin_utils._console_access import Route, access_to, lines_of, ssh_arguments
+from ..plugin_utils._actions.atomic_download import AtomicDownload
+from ..plugin_utils._actions.module_action import ModuleAction, Result
+from ..plugin_utils._jobs.console.access import Route, access_to, lines_of, ssh_arguments
 
 
 class ActionModule(ModuleAction):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..plugin_utils._module_progress import ProgressAction
+from ..plugin_utils._actions.module_progress import ProgressAction
 
 
 class ActionModule(ProgressAction):

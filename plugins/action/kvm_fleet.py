@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ..plugin_utils._module_progress import VmAction
+from ..plugin_utils._actions.module_progress import VmAction
 
 
 class ActionModule(VmAction):

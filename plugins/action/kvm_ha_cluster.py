@@ -8,8 +8,9 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from ..plugin_utils._action import ModuleAction
-from ..plugin_utils._play.hosts import Play, planner_module
+from ..plugin_utils._actions.module_action import ModuleAction
+from ..plugin_utils._engine.play import Play
+from ..plugin_utils._jobs.ha import INSPECTION
 from .kvm_migrate import destination_options
 
 
@@ -35,11 +36,11 @@ class ActionModule(ModuleAction):
                 arguments["quorum_device"] = task_vars["hostvars"][device].get("ansible_host", device)
         if "_fence_devices_of" in arguments:
             # The role passes only the names of the hosts, so that the secrets of their devices are in no fact.
-            play, role = Play(self._task, self._templar, task_vars), planner_module("ha")
+            play = Play(self._task, self._templar, task_vars)
             arguments["fence_devices"] = [
                 {**device, "host": host}
                 for host in arguments.pop("_fence_devices_of")
-                for device in play.settings(host, role)["fence_devices"]
+                for device in play.settings(host, INSPECTION)["fence_devices"]
             ]
         start = time.time()
         result: dict[str, Any] = self._execute_module(

@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from ..plugin_utils._action import ModuleAction
+from ..plugin_utils._actions.module_action import ModuleAction
 
 
 class ActionModule(ModuleAction):

@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ..plugin_utils._action import ModuleAction, Result
+from ..plugin_utils._actions.module_action import ModuleAction, Result
 
 _KEPT = ("result", "changed", "warnings", "deprecations", "invocation", "ansible_facts")
 

@@ -13,7 +13,7 @@ from ansible.errors import AnsibleActionFail, AnsibleError
 from ansible.utils.display import Display
 
 from ..module_utils._network.host.trial import APPLIED, CONFIRMED, PENDING, RESTORED
-from ..plugin_utils._action import ModuleAction
+from ..plugin_utils._actions.module_action import ModuleAction
 
 Result = dict[str, Any]
 

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..filter.network_address import network_address
-from ..plugin_utils._module_progress import ProgressAction
+from ..plugin_utils._actions.module_progress import ProgressAction
 
 
 class ActionModule(ProgressAction):

@@ -12,10 +12,10 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._core.errors import KvmError, ValidationError
-from ..plugin_utils._action import Result
+from ..plugin_utils._actions.module_action import Result
+from ..plugin_utils._engine.results import failure
 from ..plugin_utils._placement.options import validated
 from ..plugin_utils._placement.requests import answer
-from ..plugin_utils._play.results import failure
 
 
 class ActionModule(ActionBase):

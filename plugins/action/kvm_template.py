@@ -9,7 +9,7 @@ from typing import Any
 
 from ..module_utils._storage.image.formats import image_format
 from ..module_utils._storage.image.image_ref import Checksum, ImageRef
-from ..plugin_utils._transfer import TransferAction
+from ..plugin_utils._actions.transfer import TransferAction
 
 
 class ActionModule(TransferAction):

@@ -14,9 +14,9 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ..module_utils._core.errors import KvmError
 from ..module_utils._storage.image.image_ref import ImageRef
 from ..module_utils._storage.volume.spec import read_image
-from ..plugin_utils._atomic_download import AtomicDownload
-from ..plugin_utils._transfer import TransferAction
-from ..plugin_utils._transfer_progress import file_size, report_progress
+from ..plugin_utils._actions.atomic_download import AtomicDownload
+from ..plugin_utils._actions.transfer import TransferAction
+from ..plugin_utils._actions.transfer_progress import file_size, report_progress
 
 
 class ActionModule(TransferAction):

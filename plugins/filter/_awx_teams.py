@@ -41,7 +41,7 @@ _value:
 
 from typing import Any, Callable
 
-from ..plugin_utils._self_service.setup import as_filter, awx_teams
+from ..plugin_utils._jobs.self_service.setup import as_filter, awx_teams
 
 
 class FilterModule:

@@ -32,7 +32,7 @@ _value:
 
 from typing import Any, Callable
 
-from ..plugin_utils._self_service.setup import as_filter, sudo_users
+from ..plugin_utils._jobs.self_service.setup import as_filter, sudo_users
 
 
 class FilterModule:

@@ -52,7 +52,7 @@ from ansible.errors import AnsibleFilterError
 def vm_options(references: Any, vms: Any, pools: Any) -> list[dict[str, Any]]:
     """Return the options of the VMs. Only these entries of the lists are templated."""
     from ..module_utils._core.errors import ValidationError
-    from ..plugin_utils._cluster.references import resolve
+    from ..plugin_utils._jobs.provision.references import resolve
 
     try:
         return [resolve(reference, vms, pools) for reference in references]

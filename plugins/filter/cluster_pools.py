@@ -68,7 +68,7 @@ from ansible.errors import AnsibleFilterError
 def cluster_pools(pools: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
     """Return the shared pools and the pool of each role; raise AnsibleFilterError if an entry is invalid."""
     from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-    from ansible_collections.kvmops.datacenter.plugins.plugin_utils._storage.pools import storage_layout
+    from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.pools import storage_layout
 
     try:
         return storage_layout(pools)

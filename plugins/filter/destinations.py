@@ -60,7 +60,9 @@ from typing import Any, Callable
 
 def destinations(vms: Sequence[Mapping[str, Any]], hosts: Mapping[str, Mapping[str, Any]]) -> dict[str, dict[str, str]]:
     """Return the destinations of VMs, and the problems of VMs that no host can take."""
-    from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.destinations import choose_destinations
+    from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.maintenance.destinations import (
+        choose_destinations,
+    )
 
     chosen, problems = choose_destinations(vms, hosts)
     return {"destinations": chosen, "problems": problems}

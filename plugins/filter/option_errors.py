@@ -59,7 +59,7 @@ from ansible.errors import AnsibleFilterError
 
 def option_errors(entries: Any, kind: str) -> list[str]:
     """Return a message for each invalid option; raise AnsibleFilterError if the kind is not supported."""
-    from ..plugin_utils._entries import ENTRY_TYPES, entry_errors
+    from ..plugin_utils._variables.entries import ENTRY_TYPES, entry_errors
 
     if kind not in ENTRY_TYPES:
         raise AnsibleFilterError(

@@ -93,7 +93,7 @@ from ansible.errors import AnsibleFilterError
 def pool_vms_filter(pools: Any, vms: Any, **options: Any) -> list[dict[str, Any]]:
     """Return the VMs of the pools; raise AnsibleFilterError if an entry is invalid or a pool has no free VM."""
     from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-    from ansible_collections.kvmops.datacenter.plugins.plugin_utils._vm_pools import pool_vms
+    from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.vm_pools import pool_vms
 
     try:
         return pool_vms(pools, vms, **options)

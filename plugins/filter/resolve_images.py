@@ -94,7 +94,7 @@ def resolve_images(
 ) -> list[dict[str, Any]]:
     """Return the templates with the options of their images; raise AnsibleFilterError if an entry is invalid."""
     from ..module_utils._core.errors import ValidationError
-    from ..plugin_utils._catalog import images
+    from ..plugin_utils._jobs.templates import images
 
     try:
         return images.resolve_images(templates, images.with_osinfo(catalog or catalogue or {}, known, token), pool)

@@ -91,7 +91,7 @@ def spread_filter(
 ) -> dict[str, list[dict[str, Any]]]:
     """Return the VMs for each host; raise AnsibleFilterError with a message for each VM that cannot be assigned."""
     from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-    from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.spread import spread
+    from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision.spread import spread
 
     _check_types(vms, hosts, existing or {}, unreachable, maintenance)
     try:

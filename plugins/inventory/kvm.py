@@ -212,7 +212,7 @@ from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.varia
     group_names,
     host_variables,
 )
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._worker_processes import run_all
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.worker_processes import run_all
 
 # Guests, addresses and warnings of a hypervisor, as returned by read_guests().
 HypervisorData = dict[str, Any]

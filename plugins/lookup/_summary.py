@@ -31,13 +31,13 @@ from typing import Any
 
 from ansible.plugins.lookup import LookupBase
 
-from ..plugin_utils import _summary
+from ..plugin_utils._engine import summary
 
 
 class LookupModule(LookupBase):
     def run(self, terms: list[str], variables: Any = None, **_options: Any) -> list[Any]:
         active = set(variables["ansible_play_hosts"])
         missing = [host for host in variables["ansible_play_hosts_all"] if host not in active]
-        lines = _summary.summary(_summary.recorded(), variables["ansible_check_mode"], missing)
+        lines = summary.summary(summary.recorded(), variables["ansible_check_mode"], missing)
         # Ansible would join several values with commas.
         return lines if len(lines) == 1 else [lines]

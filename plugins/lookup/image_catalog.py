@@ -54,7 +54,7 @@ from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
 from ..module_utils._core.errors import KvmError
-from ..plugin_utils._catalog.images import read_catalog
+from ..plugin_utils._jobs.templates.images import read_catalog
 
 
 class LookupModule(LookupBase):

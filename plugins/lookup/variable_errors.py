@@ -44,7 +44,7 @@ from typing import Any
 
 from ansible.plugins.lookup import LookupBase
 
-from ..plugin_utils._play.declarations import variable_errors
+from ..plugin_utils._variables.declarations import variable_errors
 
 
 class LookupModule(LookupBase):

@@ -18,8 +18,8 @@ options:
       - Name of the playbook, if users below the administrators can launch it in AWX.
       - The task then fails in a job that was neither launched by hand, nor relaunched whole.
     type: str
-  planners:
-    description: Files of C(plugin_utils/_cluster). The variables of their roles are checked for all hosts.
+  parts:
+    description: Parts of the playbook site, or V(all). The variables of their roles are checked for all hosts.
     type: list
     elements: str
     default: []
@@ -28,13 +28,13 @@ options:
 EXAMPLES = r"""
 - name: Check the inventory
   kvmops.datacenter._begin:
-    planners: [storage, fleet]
+    parts: [storage, vms]
   run_once: true
 """
 
 RETURN = r"""
 used:
-  description: The O(planners) whose role has something to manage.
+  description: The O(parts) whose role has something to manage.
   returned: success
   type: list
   elements: str

@@ -34,11 +34,6 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-planners:
-  description: The parts of the playbook site.
-  returned: with O(phase=begin)
-  type: list
-  elements: str
 status:
   description: V(clean), V(drift), or V(incomplete).
   returned: with O(phase=result)

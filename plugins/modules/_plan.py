@@ -11,10 +11,10 @@ author:
   - KVM Ops (@kvmops)
 description:
   - Only the roles and playbooks of this collection use this. It can change in any release.
-  - Checks the variables of a role, and calls a function of C(plugin_utils/_cluster) with the picture of each cluster.
+  - Checks the variables of a role, and calls a planner with the picture of each cluster.
 options:
   planner:
-    description: File and name of the function.
+    description: File in C(plugin_utils), and name of the planner.
     type: str
     required: true
   read:
@@ -31,7 +31,7 @@ options:
 EXAMPLES = r"""
 - name: Plan the pools
   kvmops.datacenter._plan:
-    planner: storage.plan_storage
+    planner: _jobs/storage.py:STORAGE
   run_once: true
   register: __storage_plan
 """
@@ -40,6 +40,10 @@ RETURN = r"""
 steps:
   description: The files that each host includes, with their values.
   returned: success
+  type: dict
+inner_steps:
+  description: The steps that a joint step includes.
+  returned: if the plan has a joint step
   type: dict
 hosts:
   description: The part of each host.

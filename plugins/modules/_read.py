@@ -11,10 +11,10 @@ author:
   - KVM Ops (@kvmops)
 description:
   - Only the roles and playbooks of this collection use this. It can change in any release.
-  - Calls a function of C(plugin_utils/_cluster) for the host. Its modules run in check mode.
+  - Calls the function C(read) of a planner for the host. Its modules run in check mode.
 options:
-  reader:
-    description: File and name of the function.
+  planner:
+    description: File in C(plugin_utils), and name of the planner.
     type: str
     required: true
   values:
@@ -28,7 +28,7 @@ options:
 EXAMPLES = r"""
 - name: Read the hosts
   kvmops.datacenter._read:
-    reader: storage.read
+    planner: _jobs/storage.py:STORAGE
   register: __storage_read
 """
 

@@ -251,13 +251,21 @@ options:
               - Soft rule V(apart) with each of these VMs.
             type: list
             elements: str
+      fleet:
+        description:
+          - Fleet, for rules.
+        type: str
+      template:
+        description:
+          - Template, for rules.
+        type: str
       project:
         description:
-          - Project, for quotas.
+          - Project, for rules and quotas.
         type: str
       owner:
         description:
-          - Owner, for quotas.
+          - Owner, for rules and quotas.
         type: str
       bandwidth:
         description:
@@ -378,7 +386,7 @@ options:
         default: false
   affinity:
     description:
-      - Rules. VMs and hosts are named by name, by pattern, or as C(tag_NAME).
+      - Rules. VMs and hosts are named by name, pattern, or tag, and VMs also by groups such as C(fleet_NAME).
     type: list
     elements: dict
     suboptions:

@@ -9,7 +9,7 @@ import random
 import time
 from dataclasses import replace
 
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.balance import ROLE, plan_balance
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.balance.planner import ROLE, plan_balance
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, vm
 

@@ -16,11 +16,11 @@ import time
 from pathlib import Path
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report import files, text
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.build import build_report
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.options import read_options
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.questions import questions
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.site import site_of
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report import files, text
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.build import build_report
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.options import read_options
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.questions import questions
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.site import site_of
 
 from tests.benchmarks.support import ROOT
 from tests.unit.plugins.plugin_utils.report import answers

@@ -8,7 +8,7 @@ from __future__ import annotations
 import statistics
 import time
 
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.page import render
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.page import render
 
 from tests.benchmarks.support import seconds_of
 from tests.integration.support.browser import chromium

@@ -36,7 +36,7 @@ LINTERS = {
     "shellcheck": ["shellcheck", "--exclude=SC1091", *SCRIPTS],
     "deno-lint": [*DENO, "lint"],
     "deno-format": [*DENO, "fmt", "--check"],
-    "deno-types": [*DENO, "check", "--no-remote", "plugins/plugin_utils/_report/page/scripts/main.js"],
+    "deno-types": [*DENO, "check", "--no-remote", "plugins/plugin_utils/_jobs/report/page/scripts/main.js"],
     "check-repo": [sys.executable, "-m", "tools.check_repo"],
     "docs-check": [sys.executable, "-m", "tools.docs_check"],
 }

@@ -9,8 +9,8 @@ import base64
 import subprocess
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.page import document, render
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.page.catalogs import catalogs
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.page import document, render
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.page.catalogs import catalogs
 
 from tests.integration.support.report_page import LANGUAGES, WIDTHS, check_use
 from tests.unit.plugins.plugin_utils.report.synthetic import GIB, HOSTILE, synthetic_report

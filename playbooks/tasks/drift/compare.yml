@@ -14,24 +14,23 @@
     template_library_only: []
     vm_fleet_batch_size: "0"
     __kvm_drift_own_parts:
-      - { name: VMs, file: own_part.yml, reader: drift_vms.read, planner: drift_vms.plan_vms }
-      - { name: networks and pools, file: own_part.yml, reader: drift.read, planner: drift.plan_unlisted }
+      - { name: VMs, file: own_part.yml, planner: "_jobs/drift/vms.py:VMS" }
+      - { name: networks and pools, file: own_part.yml, planner: "_jobs/drift/unlisted.py:UNLISTED_OBJECTS" }
   block:
     - name: Begin the comparison
       kvmops.datacenter._drift:
         phase: begin
       run_once: true
-      register: __kvm_drift_site
 
     - name: Check the inventory
       kvmops.datacenter._begin:
-        planners: "{{ __kvm_drift_site.planners }}"
+        parts: [all]
       run_once: true
       register: __kvm_drift_begin
 
     - name: Compare the parts that the inventory uses
       ansible.builtin.include_tasks: part.yml
-      loop: "{{ __kvm_drift_begin.used | reject('eq', 'fleet') | list + __kvm_drift_own_parts }}"
+      loop: "{{ __kvm_drift_begin.used | reject('match', 'vms') | list + __kvm_drift_own_parts }}"
       loop_control:
         loop_var: __kvm_drift_part
         label: "{{ __kvm_drift_part.name | default(__kvm_drift_part) }}"

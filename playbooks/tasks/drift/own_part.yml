@@ -1,7 +1,7 @@
 ---
 - name: Read the hosts
   kvmops.datacenter._read:
-    reader: "{{ __kvm_drift_part.reader }}"
+    planner: "{{ __kvm_drift_part.planner }}"
   register: __kvm_drift_read
 
 - name: Compare the objects with the lists of the inventory
@@ -12,10 +12,6 @@
   register: __kvm_drift_plan
 
 - name: Apply the plan
-  ansible.builtin.include_tasks: "{{ __kvm_drift_step.file }}"
-  loop: "{{ __kvm_drift_plan.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __kvm_drift_step
-    label: "{{ __kvm_drift_step.name }}"
+  ansible.builtin.import_tasks: ../steps.yml
   vars:
-    __kvm_step: "{{ __kvm_drift_step }}"
+    __kvm_steps: "{{ __kvm_drift_plan.steps[inventory_hostname] }}"

@@ -2,7 +2,7 @@
 - name: Compare the options of the VMs
   ansible.builtin.import_role:
     name: kvmops.datacenter.vm_fleet
-    tasks_from: fleet.yml
+    tasks_from: kvm_fleet.yml
     rolespec_validate: false
   vars:
     __vm_fleet_plan: "{{ __kvm_drift_plan }}"

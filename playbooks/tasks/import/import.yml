@@ -25,7 +25,7 @@
 
 - name: Describe the VM
   kvmops.datacenter._plan:
-    planner: imports.describe
+    planner: _jobs/imports.py:DESCRIPTION
     results: {imported: __kvm_imported}
     step: {host: "{{ inventory_hostname }}"}
   register: __kvm_described

@@ -1,20 +1,16 @@
 ---
 - name: Read the hosts
   kvmops.datacenter._read:
-    reader: power.read
+    planner: _jobs/power.py:POWER
   register: __kvm_read
 
 - name: Plan the order of VMs and hosts
   kvmops.datacenter._plan:
-    planner: power.plan_power
+    planner: _jobs/power.py:POWER
   run_once: true
   register: __kvm_plan
 
 - name: Apply the plan
-  ansible.builtin.include_tasks: "{{ __kvm_plan_step.file }}"
-  loop: "{{ __kvm_plan.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __kvm_plan_step
-    label: "{{ __kvm_plan_step.name }}"
+  ansible.builtin.import_tasks: ../steps.yml
   vars:
-    __kvm_step: "{{ __kvm_plan_step }}"
+    __kvm_steps: "{{ __kvm_plan.steps[inventory_hostname] }}"

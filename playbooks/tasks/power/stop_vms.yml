@@ -1,11 +1,16 @@
 ---
 - name: Stop the VMs
-  ansible.builtin.import_role:
+  ansible.builtin.include_role:
     name: kvmops.datacenter.vm_fleet
     # The planner checks the variables, once for all hosts.
     rolespec_validate: false
+  # The role has its own __kvm_step.
+  loop: ["{{ __kvm_step }}"]
+  loop_control:
+    loop_var: __kvm_power_step
+    label: "{{ __kvm_power_step.name }}"
   vars:
-    vm_fleet_vms: "{{ __kvm_plan_step.vms }}"
+    vm_fleet_vms: "{{ __kvm_power_step.vms }}"
     vm_fleet_defaults:
       state: stopped
       timeout: "{{ kvm_shutdown_timeout | default(300) }}"

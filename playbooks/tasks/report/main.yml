@@ -2,7 +2,7 @@
 # A host that does not answer stays in the play until the end, so that the report is also written if none answers.
 - name: Read the hosts
   kvmops.datacenter._read:
-    reader: report.read
+    planner: _jobs/report/reader.py:OVERVIEW
   register: __kvm_report_overview
 
 - name: Choose the details
@@ -13,7 +13,7 @@
 
 - name: Read the history, the screens, and the records of silent hosts
   kvmops.datacenter._read:
-    reader: report.read_details
+    planner: _jobs/report/reader.py:DETAILS
     values: "{{ __kvm_report_plan.questions[inventory_hostname] }}"
   when: inventory_hostname in __kvm_report_plan.questions
   register: __kvm_report_details

@@ -38,25 +38,11 @@
 
 - name: Check the quotas
   kvmops.datacenter._plan:
-    planner: restore.check_quotas
+    planner: _jobs/backup/restore.py:QUOTAS
     results: {present: __kvm_present, planned: __kvm_planned}
     step: {name: quotas}
   run_once: true
   register: __kvm_quotas
 
-- name: Show the use of the quotas
-  ansible.builtin.debug:
-    msg: "{{ __kvm_quotas.hosts[inventory_hostname].lines }}"
-  run_once: true
-
-- name: Apply the plan within the quotas
-  ansible.builtin.include_tasks: "{{ __kvm_quotas_step.file }}"
-  loop: "{{ __kvm_plan.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __kvm_quotas_step
-    label: "{{ __kvm_quotas_step.name }}"
-  vars:
-    __kvm_step: "{{ __kvm_quotas_step }}"
-
-- name: Count again
-  ansible.builtin.import_tasks: ../quotas_again.yml
+- name: Apply the plan, and count again
+  ansible.builtin.import_tasks: ../within_quotas.yml

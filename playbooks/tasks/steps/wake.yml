@@ -13,21 +13,17 @@
 
 - name: Find the hosts that are closed for VMs
   kvmops.datacenter._read:
-    reader: waking.read
+    planner: _cluster/waking.py:RETURN
   register: __kvm_return_read
 
 - name: Plan their return to service
   kvmops.datacenter._plan:
-    planner: waking.plan_return
+    planner: _cluster/waking.py:RETURN
     read: __kvm_return_read
   run_once: true
   register: __kvm_return_plan
 
 - name: Return them to service
-  ansible.builtin.include_tasks: "{{ __kvm_return_step.file }}"
-  loop: "{{ __kvm_return_plan.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __kvm_return_step
-    label: "{{ __kvm_return_step.name }}"
+  ansible.builtin.import_tasks: ../steps.yml
   vars:
-    __kvm_step: "{{ __kvm_return_step }}"
+    __kvm_steps: "{{ __kvm_return_plan.steps[inventory_hostname] }}"

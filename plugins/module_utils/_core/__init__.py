@@ -28,5 +28,5 @@ def _importer_for(path: str) -> _Importer:
     return _Importer(path)
 
 
-if isinstance(__spec__.loader, zipimporter):
+if isinstance(globals().get("__loader__"), zipimporter):
     sys.path_hooks.insert(0, _importer_for)

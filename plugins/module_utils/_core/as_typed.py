@@ -4,7 +4,7 @@
 """Read the arguments of a task as they were typed, before Ansible converts them.
 
 YAML reads 24.10 as 24.1 and 0755 as 493. The control node therefore sends such values together with their text
-(plugin_utils/_typed_text.py). Only the argument spec tells which of both is meant.
+(plugin_utils/_ansible/typed_text.py). Only the argument spec tells which of both is meant.
 """
 
 from __future__ import annotations

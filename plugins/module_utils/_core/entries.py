@@ -11,7 +11,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-Facts = Mapping[str, Any]
+from .facts import Facts
+
 Entry = dict[str, Any]
 
 # What an administrator chooses. The other options are details that programs add, media, or text such as

@@ -29,12 +29,15 @@ from .._storage.templates.library import Template, all_templates
 _TIMEOUT = 30
 
 
+_NO_TEMPLATE = Template("", "", "", "", 0, 0, "")
+
+
 @dataclass(frozen=True)
 class FromPeer(ImageInfo):
     """The image of a template on another hypervisor."""
 
     uri: str = ""
-    template: Template = Template("", "", "", "", 0, 0, "")
+    template: Template = _NO_TEMPLATE
 
     def prepare(
         self, _host: Hypervisor, workdir: str, _free: int, timeout: int

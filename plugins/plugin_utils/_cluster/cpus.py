@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from .picture import Cluster, Facts
+from ...module_utils._core.facts import Facts
+from .._engine.picture import Cluster
 
 
 def _offers(cluster: Cluster) -> dict[str, Facts]:

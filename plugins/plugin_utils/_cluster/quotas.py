@@ -9,11 +9,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ...module_utils._core.errors import ValidationError
+from ...module_utils._core.facts import Facts
+from .._engine.picture import Cluster, is_temporary
+from .._engine.plan import Plan, Report
+from .._engine.planner import Planner
 from .._placement.options import validated
 from .._placement.quotas import Limit, limits_of
-from .picture import Cluster, Facts
-from .plan import Plan, Report
-from .surge import is_temporary
 from .tables import table
 
 # The VMs of each host that was read.
@@ -177,3 +178,7 @@ def check_again(cluster: Cluster) -> Plan:
         if use.limit.is_exceeded(use.total)
     ]
     return Plan(parts={name: {"lines": lines} for name in cluster.play})
+
+
+QUOTAS = Planner(plan=check_plans)
+RECOUNT = Planner(plan=check_again)

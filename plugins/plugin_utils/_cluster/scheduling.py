@@ -12,10 +12,12 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ...module_utils._core.errors import ValidationError
+from ...module_utils._core.facts import Facts
+from ...module_utils._core.selection import words_of
+from .._engine.picture import ACTIVE, Cluster
 from .._placement.model import OFF, UNREACHABLE, UP
 from .._placement.options import validated
 from .._placement.policy import read_policy
-from .picture import ACTIVE, Cluster, Facts, words_of
 
 PARTS = ("placement", "ha")
 Entries = dict[str, dict[str, Any]]
@@ -70,7 +72,7 @@ def vm_entries(cluster: Cluster, first: Collection[str] = ()) -> Entries:
     entries: Entries = {}
     for host, vm in sorted(cluster.vms(), key=lambda item: (item[0] not in first, item[1]["state"] not in ACTIVE)):
         name = f"{vm['name']} on {host}" if vm["name"] in entries else vm["name"]
-        entry = {key: vm[key] for key in ("tags", "project", "owner", "metadata") if vm.get(key)}
+        entry = {key: vm[key] for key in ("tags", "fleet", "template", "project", "owner", "metadata") if vm.get(key)}
         entry |= {**vm["needs"], "name": name, "host": host, "state": "running" if vm["state"] in ACTIVE else "stopped"}
         entries[name] = {**entry, "ha": managed[name]} if name in managed else entry
     return entries

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from ...module_utils._core.errors import ValidationError
-from .picture import Cluster
+from .._engine.picture import Cluster
 
 
 def check_stop(cluster: Cluster, hosts: Collection[str]) -> None:

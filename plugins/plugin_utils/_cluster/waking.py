@@ -11,11 +11,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import Any
 
 from ...module_utils._core.errors import ValidationError
-from .picture import Cluster, Facts
-from .plan import Plan, Reader, Report, Step, refuse
+from ...module_utils._core.facts import Facts
+from .._engine.picture import Cluster
+from .._engine.plan import Plan, Report, Step, refuse
+from .._engine.planner import Planner
 
 
 def off_notes(cluster: Cluster) -> list[str]:
@@ -50,16 +51,16 @@ def record_steps(cluster: Cluster) -> list[Step]:
     hosts = [name for name in power.outdated if name in cluster.hosts]
     if hosts and cluster.outside and not power.is_confirmed:
         refuse([f"{', '.join(hosts)}: the other hosts have a record that it is off; run the play without --limit."])
-    return [Step("record_power", hosts, record=power.record)] if hosts else []
+    return [Step("playbooks/tasks/steps/record_power.yml", hosts, record=power.record)] if hosts else []
 
 
 def record_step(cluster: Cluster, names: Sequence[str], automatic: bool) -> Step:
     """Return the step that adds hosts to the record. Only `automatic` ones are switched on without a request."""
     entries: Facts = {name: {"automatic": automatic, "offer": cluster.hosts[name].state["placement"]} for name in names}
-    return Step("record_power", record={**cluster.power.record, **entries})
+    return Step("playbooks/tasks/steps/record_power.yml", record={**cluster.power.record, **entries})
 
 
-def with_wake(cluster: Cluster, names: Sequence[str], plan: Plan) -> Plan:
+def with_wake(cluster: Cluster, names: Sequence[str], plan: Plan, after_wake: Step | None = None) -> Plan:
     """Return a plan that first switches hosts on, and returns them and all other closed hosts to service."""
     if not names and not cluster.power.closed:
         return plan
@@ -70,18 +71,19 @@ def with_wake(cluster: Cluster, names: Sequence[str], plan: Plan) -> Plan:
     changes = [(name, "switch on") for name in names]
     wake = {cluster.first.name: list(names)} if names else {}
     if not cluster.check_mode:
-        return Plan(notes=notes, changes=changes, wake=wake)
+        return Plan(notes=notes, changes=changes, wake=wake, after_wake=after_wake)
     changes += [(name, "return to service") for name in names if cluster.power.record.get(name, {}).get("automatic")]
     notes.append(f"Check mode cannot show all that follows the return of {', '.join([*names, *cluster.power.closed])}.")
     return replace(plan, notes=[*plan.notes, *notes], changes=[*changes, *plan.changes], wake=wake)
 
 
-def read(_host: Reader) -> dict[str, Any]:
-    """Read nothing but the survey, which precedes each reader."""
-    return {}
-
-
 def plan_return(cluster: Cluster) -> Plan:
     """Return the step that opens the closed hosts. Like each plan, it follows `record_steps`."""
     closed = [name for name in cluster.power.closed if name in cluster.hosts]
-    return Plan([Step("open", closed)], changes=[(name, "return to service") for name in closed])
+    return Plan(
+        [Step("playbooks/tasks/steps/open.yml", closed)], changes=[(name, "return to service") for name in closed]
+    )
+
+
+# It reads nothing but the survey, which precedes each reader.
+RETURN = Planner(plan=plan_return)

@@ -8,11 +8,9 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
-from typing import Any
 
+from ...module_utils._core.facts import Facts
 from ...module_utils._core.text import printable
-
-Facts = dict[str, Any]
 
 
 @dataclass(frozen=True)

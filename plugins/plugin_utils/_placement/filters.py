@@ -6,15 +6,23 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from ...module_utils._core.units import GIB, MIB
 from .model import APART, CPU, TOGETHER, UP, Host, Vm, names_of
 
-if TYPE_CHECKING:
-    from .policy import Policy
 
-Filter = Callable[[Vm, Host, "Policy"], str]
+class Limits(Protocol):
+    """What filters read of a policy."""
+
+    @property
+    def high_utilization(self) -> int: ...
+
+    @property
+    def vcpu_to_physical_cpu_ratio(self) -> float: ...
+
+
+Filter = Callable[[Vm, Host, Limits], str]
 _STATES = {"maintenance": "it is in maintenance", "down": "it is switched off", "unreachable": "it did not answer"}
 
 
@@ -32,22 +40,22 @@ def _migrates(vm: Vm, host: Host) -> bool:
     return vm.origin is not None and vm.origin is not host and vm.origin.state != "unreachable"
 
 
-def maintenance(_vm: Vm, host: Host, _policy: Policy) -> str:
+def maintenance(_vm: Vm, host: Host, _policy: Limits) -> str:
     return "" if host.state == UP else _STATES[host.state]
 
 
-def migration(vm: Vm, host: Host, _policy: Policy) -> str:
+def migration(vm: Vm, host: Host, _policy: Limits) -> str:
     """Return what the host itself has answered when it was asked to take the VM."""
     return vm.refusals.get(host.name, "")
 
 
-def pinning(vm: Vm, host: Host, _policy: Policy) -> str:
+def pinning(vm: Vm, host: Host, _policy: Limits) -> str:
     if vm.pins and host.name not in vm.pins:
         return vm.entry.get("pinning") or f"the VM is pinned to {', '.join(sorted(vm.pins))}"
     return "the VM is not migratable" if _migrates(vm, host) and vm.entry.get("migratable") is False else ""
 
 
-def affinity(vm: Vm, host: Host, _policy: Policy) -> str:
+def affinity(vm: Vm, host: Host, _policy: Limits) -> str:
     for rule in vm.rules:
         if not rule.hard or not rule.breach(host):
             continue
@@ -61,13 +69,13 @@ def affinity(vm: Vm, host: Host, _policy: Policy) -> str:
     return ""
 
 
-def networks(vm: Vm, host: Host, _policy: Policy) -> str:
+def networks(vm: Vm, host: Host, _policy: Limits) -> str:
     if host.networks is None or host.networks.issuperset(vm.networks):
         return ""
     return f"it has no network {', '.join(name for name in vm.networks if name not in host.networks)}"
 
 
-def pools(vm: Vm, host: Host, _policy: Policy) -> str:
+def pools(vm: Vm, host: Host, _policy: Limits) -> str:
     if host.pools is None or not vm.disks:
         return ""
     if not host.pools.keys() >= vm.disks.keys():
@@ -79,7 +87,7 @@ def pools(vm: Vm, host: Host, _policy: Policy) -> str:
     return next(filter(None, lacks), "")
 
 
-def devices(vm: Vm, host: Host, _policy: Policy) -> str:
+def devices(vm: Vm, host: Host, _policy: Limits) -> str:
     if vm.devices and vm.running and _migrates(vm, host):
         return "a VM with host devices cannot migrate while it runs"
     for name in vm.devices:
@@ -90,7 +98,7 @@ def devices(vm: Vm, host: Host, _policy: Policy) -> str:
     return ""
 
 
-def cpu_model(vm: Vm, host: Host, _policy: Policy) -> str:
+def cpu_model(vm: Vm, host: Host, _policy: Limits) -> str:
     model = vm.entry.get("cpu_model")
     if not model or model in (host.cpu_models or [model]):
         return ""
@@ -100,7 +108,7 @@ def cpu_model(vm: Vm, host: Host, _policy: Policy) -> str:
     return f"it cannot provide the CPU model {model}"
 
 
-def cpus(vm: Vm, host: Host, policy: Policy) -> str:
+def cpus(vm: Vm, host: Host, policy: Limits) -> str:
     if vm.vcpus > host.cpus:
         return f"the VM has {vm.vcpus} vCPUs, and the host has {host.cpus} CPUs"
     limit = policy.vcpu_to_physical_cpu_ratio * host.cpus
@@ -109,7 +117,7 @@ def cpus(vm: Vm, host: Host, policy: Policy) -> str:
     return ""
 
 
-def memory(vm: Vm, host: Host, _policy: Policy) -> str:
+def memory(vm: Vm, host: Host, _policy: Limits) -> str:
     if vm.page_size:
         return ""
     used, total = host.memory_used, host.memory
@@ -118,14 +126,14 @@ def memory(vm: Vm, host: Host, _policy: Policy) -> str:
     return _lack("of memory", vm.memory, (total if host.physical is None else min(total, host.physical)) - used)
 
 
-def free_memory(vm: Vm, host: Host, _policy: Policy) -> str:
+def free_memory(vm: Vm, host: Host, _policy: Limits) -> str:
     """Check only the memory that is free now. It takes the place of `memory` if a policy overbooks."""
     if vm.page_size or host.physical is None:
         return ""
     return _lack("of memory", vm.memory, host.physical - host.memory_used + host.pages_used.total())
 
 
-def hugepages(vm: Vm, host: Host, _policy: Policy) -> str:
+def hugepages(vm: Vm, host: Host, _policy: Limits) -> str:
     if not vm.page_size:
         return ""
     if vm.page_size not in host.hugepages:
@@ -134,7 +142,7 @@ def hugepages(vm: Vm, host: Host, _policy: Policy) -> str:
     return _lack(f"in pages of {amount(vm.page_size)}", vm.memory, free)
 
 
-def numa(vm: Vm, host: Host, _policy: Policy) -> str:
+def numa(vm: Vm, host: Host, _policy: Limits) -> str:
     """Check that all VMs that need a single node get one: the largest first, each into the fullest that has room."""
     if not host.numa_nodes or not vm.entry.get("single_numa_node"):
         return ""
@@ -148,7 +156,7 @@ def numa(vm: Vm, host: Host, _policy: Policy) -> str:
     return ""
 
 
-def load(vm: Vm, host: Host, policy: Policy) -> str:
+def load(vm: Vm, host: Host, policy: Limits) -> str:
     if vm.cpu and 100 * (host.cpu_used + vm.cpu) > policy.high_utilization * host.cpus * CPU:
         percent = 100 * (host.cpu_used + vm.cpu) / (host.cpus * CPU)
         return f"its CPU load would be {round(percent, 1):g} %, and the limit is {policy.high_utilization} %"

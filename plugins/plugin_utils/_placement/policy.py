@@ -13,7 +13,7 @@ from typing import Any
 
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.units import parse_size
-from .filters import ALWAYS, OPTIONAL, Filter, free_memory
+from .filters import ALWAYS, OPTIONAL, Filter, Limits, free_memory
 from .model import Entry, Group, Host, Vm
 
 EVEN, EVEN_COUNT, POWER_SAVING, NONE = "evenly_distributed", "vm_evenly_distributed", "power_saving", "none"
@@ -146,7 +146,7 @@ def _load(path: str) -> tuple[dict[str, Filter], dict[str, Callable[[Vm, Host], 
         return _guarded(f"{name} of {path}", names[name], dict(vm.entry), {**host.entry, "vms": others})
 
     def as_filter(name: str) -> Filter:
-        def reason(vm: Vm, host: Host, _policy: Policy) -> str:
+        def reason(vm: Vm, host: Host, _limits: Limits) -> str:
             result = call(name, vm, host)
             if not isinstance(result, str | None):
                 raise ValidationError(f"Policy: {name} returned {result!r:.40}; return a reason, or None for a fit.")

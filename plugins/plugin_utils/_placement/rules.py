@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from fnmatch import fnmatchcase
 from typing import Any, Generic, TypeVar
 
 from ...module_utils._core.errors import ValidationError
+from ...module_utils._core.selection import Selector
 from .inputs import named, number_of
 from .model import APART, NOT_ON_HOSTS, ON_HOSTS, TOGETHER, UNREACHABLE, Entry, Host, Rule, Vm, names_of
 
@@ -21,25 +21,25 @@ class Contradiction(ValidationError):
 
 
 class Names(Generic[Item]):
-    """Finds hosts or VMs by name, by pattern, or as tag_NAME."""
+    """Finds hosts or VMs. A name comes before all other meanings, and no word depends on the present host of a VM."""
 
     def __init__(self, items: Sequence[Item]) -> None:
+        self._items: Sequence[Item] = items
         self._names: dict[str, Item] = {item.name: item for item in items}
-        self._tags: dict[str, list[Item]] = {}
-        for item in items:
-            for tag in item.entry.get("tags") or ():
-                self._tags.setdefault(f"tag_{tag}", []).append(item)
+        self._selector = Selector((("", item.entry) for item in items), bare=())
 
     def find(self, words: Sequence[str], missing: list[str]) -> list[Item]:
         """Return the matches in the order of the words. Words without any are added to `missing`."""
-        found: dict[Item, None] = {}
-        for word in (word if word in self._names else word.strip() for word in words):
-            matches = [self._names[word]] if word in self._names else self._tags.get(word)
-            if matches is None and set(word) & set("*?["):
-                matches = [item for name, item in self._names.items() if fnmatchcase(name, word)]
-            missing += [] if matches else [word]
-            found.update(dict.fromkeys(matches or ()))
-        return list(found)
+        found: list[Item] = []
+        for text in words:
+            word = text if text in self._names else text.strip()
+            if word in self._names:
+                found.append(self._names[word])
+            elif positions := set().union(*self._selector.meanings(word).values()):
+                found += [self._items[index] for index in sorted(positions)]
+            else:
+                missing.append(word)
+        return list(dict.fromkeys(found))
 
 
 def read_rules(entries: Sequence[Entry], hosts: Sequence[Host], vms: Sequence[Vm], warnings: list[str]) -> list[Rule]:

@@ -1,21 +1,17 @@
 ---
 - name: Read the hosts again
   kvmops.datacenter._read:
-    reader: access.read
+    planner: _jobs/access/planner.py:ACCESS
   register: __access_control_read
 
 - name: Compare the rules with the VMs again
   kvmops.datacenter._plan:
-    planner: access.plan_refresh
+    planner: _jobs/access/planner.py:REFRESH
     step: "{{ __kvm_step }}"
   run_once: true
   register: __access_control_next
 
 - name: Apply the new plan
-  ansible.builtin.include_tasks: "{{ __access_control_next_step.file }}"
-  loop: "{{ __access_control_next.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __access_control_next_step
-    label: "{{ __access_control_next_step.name }}"
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:
-    __kvm_step: "{{ __access_control_next_step }}"
+    __kvm_steps: "{{ __access_control_next.steps[inventory_hostname] }}"

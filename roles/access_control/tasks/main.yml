@@ -1,8 +1,16 @@
 ---
 - name: Read the hosts
   kvmops.datacenter._read:
-    reader: access.read
+    planner: _jobs/access/planner.py:ACCESS
   register: __access_control_read
 
-- name: Plan and apply
-  ansible.builtin.import_tasks: plan.yml
+- name: Plan the access control
+  kvmops.datacenter._plan:
+    planner: _jobs/access/planner.py:ACCESS
+  run_once: true
+  register: __access_control_plan
+
+- name: Apply the plan
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
+  vars:
+    __kvm_steps: "{{ __access_control_plan.steps[inventory_hostname] | default([{'name': 'plan', 'file': 'main.yml'}]) }}"

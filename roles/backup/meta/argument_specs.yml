@@ -22,7 +22,7 @@ argument_specs:
             type: str
             required: true
           select:
-            description: Names of VMs, patterns such as C(web*), or groups such as C(tag_web). The default is all VMs.
+            description: Names of VMs, patterns such as C(web*), tags, or groups such as C(fleet_shop). The default is all VMs.
             type: raw
           target:
             description: Directory or pool for the backups. The default is I(backup_default_target).

@@ -1,7 +1,7 @@
 ---
 - name: Find the moves that have failed
   kvmops.datacenter._plan:
-    planner: balance_waves.plan_end
+    planner: _jobs/balance/waves.py:FAILURES
     results: "{{ __cluster_balance_progress }}"
     step: "{{ __kvm_step }}"
   run_once: true

@@ -1,7 +1,7 @@
 ---
 - name: Find the moves that can begin
   kvmops.datacenter._plan:
-    planner: balance_waves.plan_wave
+    planner: _jobs/balance/waves.py:WAVE
     results: "{{ __cluster_balance_progress }}"
     step: "{{ __kvm_step }}"
   run_once: true

@@ -10,7 +10,7 @@
 
 - name: Set the result
   kvmops.datacenter._read:
-    reader: networks.publish
+    planner: _jobs/networks.py:RESULT
     values:
       result: "{{ __cluster_networking_applied }}"
   tags: [interfaces]

@@ -1,7 +1,7 @@
 ---
 - name: Check that no other host has failed
   kvmops.datacenter._plan:
-    planner: networks.require_hosts
+    planner: _jobs/networks.py:NO_FAILURES
     step: "{{ __kvm_step }}"
   run_once: true
   tags: [interfaces]

@@ -1,7 +1,7 @@
 ---
 - name: Choose the hosts to test
   kvmops.datacenter._plan:
-    planner: networks.plan_verification
+    planner: _jobs/networks.py:VERIFICATION
     results: {interfaces: cluster_networking_result}
     step: "{{ __kvm_step }}"
   run_once: true
@@ -17,17 +17,13 @@
 
 - name: Collect the problems of all hosts
   kvmops.datacenter._plan:
-    planner: networks.plan_problems
+    planner: _jobs/networks.py:PROBLEMS
     results: {check: __cluster_networking_check}
     step: "{{ __kvm_step }}"
   run_once: true
   register: __cluster_networking_problems
 
 - name: Report the problems
-  ansible.builtin.include_tasks: "{{ __cluster_networking_problems_step.file }}"
-  loop: "{{ __cluster_networking_problems.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __cluster_networking_problems_step
-    label: "{{ __cluster_networking_problems_step.name }}"
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:
-    __kvm_step: "{{ __cluster_networking_problems_step }}"
+    __kvm_steps: "{{ __cluster_networking_problems.steps[inventory_hostname] }}"

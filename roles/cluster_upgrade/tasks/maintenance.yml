@@ -5,6 +5,11 @@
     rolespec_validate: false
     apply:
       any_errors_fatal: true
+  # The role has its own __kvm_step.
+  loop: ["{{ __kvm_step }}"]
+  loop_control:
+    loop_var: __cluster_upgrade_step
+    label: "{{ __cluster_upgrade_step.name }}"
   vars:
     host_maintenance_host: "{{ __cluster_upgrade_step.host }}"
     host_maintenance_state: "{{ __cluster_upgrade_step.state }}"

@@ -11,7 +11,7 @@
 
     - name: Check that the cluster can still do without the host
       kvmops.datacenter._read:
-        reader: upgrade.check_quorum
+        planner: _jobs/upgrade.py:QUORUM
         values: {is_updated: true}
       when: __cluster_upgrade_turn.may_stop
 

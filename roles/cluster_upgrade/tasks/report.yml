@@ -1,12 +1,12 @@
 ---
 - name: Read the hosts again
   kvmops.datacenter._read:
-    reader: upgrade.read_status
+    planner: _jobs/upgrade.py:REPORT
   register: __cluster_upgrade_status
 
 - name: Find what remains to be done
   kvmops.datacenter._plan:
-    planner: upgrade.plan_report
+    planner: _jobs/upgrade.py:REPORT
     read: __cluster_upgrade_status
     results: {before: __cluster_upgrade_read}
     step: "{{ __kvm_step }}"
@@ -14,10 +14,6 @@
   register: __cluster_upgrade_report
 
 - name: Apply the plan
-  ansible.builtin.include_tasks: "{{ __cluster_upgrade_report_step.file }}"
-  loop: "{{ __cluster_upgrade_report.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __cluster_upgrade_report_step
-    label: "{{ __cluster_upgrade_report_step.name }}"
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:
-    __kvm_step: "{{ __cluster_upgrade_report_step }}"
+    __kvm_steps: "{{ __cluster_upgrade_report.steps[inventory_hostname] }}"

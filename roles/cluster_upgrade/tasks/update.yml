@@ -7,7 +7,7 @@
   block:
     - name: Check that the cluster can do without the host
       kvmops.datacenter._read:
-        reader: upgrade.check_quorum
+        planner: _jobs/upgrade.py:QUORUM
         values: {is_updated: false}
       when: __cluster_upgrade_turn.may_stop and not ansible_check_mode
 

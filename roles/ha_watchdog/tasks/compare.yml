@@ -11,17 +11,13 @@
 
 - name: Plan the cluster
   kvmops.datacenter._plan:
-    planner: ha.plan_configuration
+    planner: _jobs/ha.py:CONFIGURATION
     results: {inspected: __ha_watchdog_inspected, checked: __ha_watchdog_checked}
     step: "{{ __kvm_step }}"
   run_once: true
   register: __ha_watchdog_configuration
 
 - name: Apply the plan
-  ansible.builtin.include_tasks: "{{ __ha_watchdog_configuration_step.file }}"
-  loop: "{{ __ha_watchdog_configuration.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __ha_watchdog_configuration_step
-    label: "{{ __ha_watchdog_configuration_step.name }}"
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:
-    __kvm_step: "{{ __ha_watchdog_configuration_step }}"
+    __kvm_steps: "{{ __ha_watchdog_configuration.steps[inventory_hostname] }}"

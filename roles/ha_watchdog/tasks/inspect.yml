@@ -23,17 +23,13 @@
 
 - name: Collect the reports of all hosts
   kvmops.datacenter._plan:
-    planner: ha.plan_comparison
+    planner: _jobs/ha.py:COMPARISON
     results: {inspected: __ha_watchdog_inspected}
     step: "{{ __kvm_step }}"
   run_once: true
   register: __ha_watchdog_comparison
 
 - name: Apply the plan
-  ansible.builtin.include_tasks: "{{ __ha_watchdog_comparison_step.file }}"
-  loop: "{{ __ha_watchdog_comparison.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __ha_watchdog_comparison_step
-    label: "{{ __ha_watchdog_comparison_step.name }}"
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:
-    __kvm_step: "{{ __ha_watchdog_comparison_step }}"
+    __kvm_steps: "{{ __ha_watchdog_comparison.steps[inventory_hostname] }}"

@@ -1,17 +1,13 @@
 ---
 - name: Choose the destinations of the VMs
   kvmops.datacenter._plan:
-    planner: evacuation.plan_evacuation
+    planner: _jobs/maintenance/evacuation.py:EVACUATION
     results: {checks: __host_maintenance_checks}
     step: "{{ __kvm_step }}"
   run_once: true
   register: __host_maintenance_moves
 
 - name: Apply the plan
-  ansible.builtin.include_tasks: "{{ __host_maintenance_moves_step.file }}"
-  loop: "{{ __host_maintenance_moves.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __host_maintenance_moves_step
-    label: "{{ __host_maintenance_moves_step.name }}"
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:
-    __kvm_step: "{{ __host_maintenance_moves_step }}"
+    __kvm_steps: "{{ __host_maintenance_moves.steps[inventory_hostname] }}"

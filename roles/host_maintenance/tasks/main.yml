@@ -1,8 +1,16 @@
 ---
 - name: Read the hosts
   kvmops.datacenter._read:
-    reader: evacuation.read
+    planner: _jobs/maintenance/evacuation.py:CHECKS
   register: __host_maintenance_read
 
-- name: Plan and apply
-  ansible.builtin.import_tasks: plan.yml
+- name: Find the VMs to migrate
+  kvmops.datacenter._plan:
+    planner: _jobs/maintenance/evacuation.py:CHECKS
+  run_once: true
+  register: __host_maintenance_plan
+
+- name: Apply the plan
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
+  vars:
+    __kvm_steps: "{{ __host_maintenance_plan.steps[inventory_hostname] | default([{'name': 'plan', 'file': 'main.yml'}]) }}"

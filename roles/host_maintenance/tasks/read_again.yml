@@ -1,21 +1,17 @@
 ---
 - name: Read the hosts again
   kvmops.datacenter._read:
-    reader: evacuation.read
+    planner: _jobs/maintenance/evacuation.py:CHECKS
   register: __host_maintenance_read
 
 - name: Find the VMs to migrate
   kvmops.datacenter._plan:
-    planner: evacuation.plan_checks
+    planner: _jobs/maintenance/evacuation.py:CHECKS
     step: "{{ __kvm_step }}"
   run_once: true
   register: __host_maintenance_plan
 
 - name: Apply the plan
-  ansible.builtin.include_tasks: "{{ __host_maintenance_second_step.file }}"
-  loop: "{{ __host_maintenance_plan.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __host_maintenance_second_step
-    label: "{{ __host_maintenance_second_step.name }}"
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:
-    __kvm_step: "{{ __host_maintenance_second_step }}"
+    __kvm_steps: "{{ __host_maintenance_plan.steps[inventory_hostname] }}"

@@ -24,7 +24,7 @@
         firewall:
           state: "{{ 'present' if host_onboarding_firewall | bool else 'absent' }}"
           peers: "{{ __host_onboarding_trusted.host.peer_addresses | default([]) }}"
-          ha_addresses: "{{ host_onboarding_ha_addresses | default(omit) }}"
+          ha_addresses: "{{ __host_onboarding_facts.ha_addresses | default(host_onboarding_ha_addresses) | default(omit) }}"
           management_addresses: "{{ host_onboarding_management_addresses }}"
           migration_ports: "{{ host_onboarding_migration_ports }}"
         exporters: "{{ 'exporters' in __host_onboarding_facts.package_groups or host_onboarding_exporters | default(omit) }}"

@@ -5,12 +5,12 @@
   block:
     - name: Read the hosts
       kvmops.datacenter._read:
-        reader: onboarding.read_quorum
+        planner: _jobs/onboarding.py:BEFORE_REBOOT
       register: __host_onboarding_quorum
 
     - name: Check that the cluster can do without the host
       kvmops.datacenter._plan:
-        planner: onboarding.check_reboot
+        planner: _jobs/onboarding.py:BEFORE_REBOOT
         read: __host_onboarding_quorum
         step: "{{ __kvm_step }}"
       run_once: true
@@ -22,11 +22,16 @@
         apply:
           any_errors_fatal: true
           tags: [configuration]
+      # The role has its own __kvm_step.
+      loop: ["{{ __kvm_step }}"]
+      loop_control:
+        loop_var: __host_onboarding_step
+        label: "{{ __host_onboarding_step.name }}"
       vars:
-        host_maintenance_host: "{{ __host_onboarding_reboots_step.host }}"
+        host_maintenance_host: "{{ __host_onboarding_step.host }}"
         host_maintenance_state: maintenance
         host_maintenance_return_vms: true
         host_maintenance_hosts: "{{ __host_onboarding_cluster }}"
         host_maintenance_uri: "{{ host_onboarding_uri | default(omit) }}"
         # The next run reads this from the maintenance state, and returns the host to service.
-        __host_maintenance_reason: "{{ __host_onboarding_reboots_step.reason }}"
+        __host_maintenance_reason: "{{ __host_onboarding_step.reason }}"

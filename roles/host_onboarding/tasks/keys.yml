@@ -15,17 +15,13 @@
 
     - name: Collect the public keys
       kvmops.datacenter._plan:
-        planner: onboarding.plan_trust
+        planner: _jobs/onboarding.py:TRUST
         results: {keys: __host_onboarding_keys}
         step: "{{ __kvm_step }}"
       run_once: true
       register: __host_onboarding_trust
 
     - name: Apply the plan
-      ansible.builtin.include_tasks: "{{ __host_onboarding_trust_step.file }}"
-      loop: "{{ __host_onboarding_trust.steps[inventory_hostname] }}"
-      loop_control:
-        loop_var: __host_onboarding_trust_step
-        label: "{{ __host_onboarding_trust_step.name }}"
+      ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
       vars:
-        __kvm_step: "{{ __host_onboarding_trust_step }}"
+        __kvm_steps: "{{ __host_onboarding_trust.steps[inventory_hostname] }}"

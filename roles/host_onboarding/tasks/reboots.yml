@@ -4,17 +4,13 @@
   block:
     - name: Plan the reboots
       kvmops.datacenter._plan:
-        planner: onboarding.plan_reboots
+        planner: _jobs/onboarding.py:REBOOTS
         results: {configured: host_onboarding_result}
         step: "{{ __kvm_step }}"
       run_once: true
       register: __host_onboarding_reboots
 
     - name: Apply the plan
-      ansible.builtin.include_tasks: "{{ __host_onboarding_reboots_step.file }}"
-      loop: "{{ __host_onboarding_reboots.steps[inventory_hostname] }}"
-      loop_control:
-        loop_var: __host_onboarding_reboots_step
-        label: "{{ __host_onboarding_reboots_step.name }}"
+      ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
       vars:
-        __kvm_step: "{{ __host_onboarding_reboots_step }}"
+        __kvm_steps: "{{ __host_onboarding_reboots.steps[inventory_hostname] }}"

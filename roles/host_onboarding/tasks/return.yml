@@ -6,12 +6,17 @@
     apply:
       any_errors_fatal: true
       tags: [configuration]
+  # The role has its own __kvm_step.
+  loop: ["{{ __kvm_step }}"]
+  loop_control:
+    loop_var: __host_onboarding_step
+    label: "{{ __host_onboarding_step.name }}"
   vars:
-    host_maintenance_host: "{{ __host_onboarding_reboots_step.host }}"
+    host_maintenance_host: "{{ __host_onboarding_step.host }}"
     host_maintenance_state: active
     host_maintenance_return_vms: true
     host_maintenance_hosts: "{{ __host_onboarding_cluster }}"
     host_maintenance_uri: "{{ host_onboarding_uri | default(omit) }}"
     # The next run reads this from the maintenance state, and returns the host to service.
-    __host_maintenance_reason: "{{ __host_onboarding_reboots_step.reason }}"
+    __host_maintenance_reason: "{{ __host_onboarding_step.reason }}"
   tags: [configuration]

@@ -8,7 +8,7 @@
 
 - name: Set the results
   kvmops.datacenter._read:
-    reader: storage.publish
+    planner: _jobs/storage.py:RESULT
     values:
       result: "{{ __storage_created }}"
       is_first: "{{ __kvm_step.is_first }}"

@@ -14,7 +14,7 @@
 
 - name: Set the results
   kvmops.datacenter._read:
-    reader: templates.publish
+    planner: _jobs/templates/planner.py:RESULT
     values:
       result: "{{ __template_library_created }}"
       is_copy: "{{ __kvm_step.is_copy }}"

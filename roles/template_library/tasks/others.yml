@@ -1,17 +1,13 @@
 ---
 - name: Plan the templates of the other hosts
   kvmops.datacenter._plan:
-    planner: templates.plan_others
+    planner: _jobs/templates/planner.py:OTHERS
     results: {plan: __template_library_plan}
     step: "{{ __kvm_step }}"
   run_once: true
   register: __template_library_others
 
 - name: Apply the plan
-  ansible.builtin.include_tasks: "{{ __template_library_others_step.file }}"
-  loop: "{{ __template_library_others.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __template_library_others_step
-    label: "{{ __template_library_others_step.name }}"
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:
-    __kvm_step: "{{ __template_library_others_step }}"
+    __kvm_steps: "{{ __template_library_others.steps[inventory_hostname] }}"

@@ -1,7 +1,7 @@
 ---
 # If a VM fails, the next batches are not changed.
 - name: Apply the changes of a batch
-  ansible.builtin.import_tasks: fleet.yml
+  ansible.builtin.import_tasks: kvm_fleet.yml
   any_errors_fatal: true
   vars:
     __vm_fleet_title: Apply the changes of a batch

@@ -1,6 +1,6 @@
 ---
 - name: Plan the changes of all VMs
-  ansible.builtin.import_tasks: fleet.yml
+  ansible.builtin.import_tasks: kvm_fleet.yml
   any_errors_fatal: true
   vars:
     __vm_fleet_title: Plan the changes of all VMs

@@ -1,6 +1,6 @@
 ---
 - name: Plan the changes of all VMs
-  ansible.builtin.import_tasks: fleet.yml
+  ansible.builtin.import_tasks: kvm_fleet.yml
   any_errors_fatal: true
   vars:
     __vm_fleet_title: Plan the changes of all VMs, and their use of quotas
@@ -10,7 +10,7 @@
 
 - name: Check the quotas
   kvmops.datacenter._plan:
-    planner: rollout.check_quotas
+    planner: _jobs/provision/rollout.py:QUOTAS
     results: {preview: vm_fleet_result}
     step: {name: quotas}
   run_once: true
@@ -22,13 +22,9 @@
   run_once: true
 
 - name: Apply the plan within the quotas
-  ansible.builtin.include_tasks: "{{ __vm_fleet_quotas_step.file }}"
-  loop: "{{ __vm_fleet_plan.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __vm_fleet_quotas_step
-    label: "{{ __vm_fleet_quotas_step.name }}"
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:
-    __kvm_step: "{{ __vm_fleet_quotas_step }}"
+    __kvm_steps: "{{ __vm_fleet_plan.inner_steps[inventory_hostname] }}"
     # A later turn would find the sources of these clones, and create them without being counted.
     __vm_fleet_postponed: "{{ __vm_fleet_quotas.hosts[inventory_hostname].postponed }}"
 
@@ -46,7 +42,7 @@
 
     - name: Check the quotas again
       kvmops.datacenter._plan:
-        planner: rollout.count_again
+        planner: _jobs/provision/rollout.py:RECOUNT
         results: {preview: __vm_fleet_recount}
         step: {grown: "{{ __vm_fleet_quotas.hosts[inventory_hostname].grown }}"}
       run_once: true

@@ -10,17 +10,13 @@
 
 - name: Plan the certificates
   kvmops.datacenter._plan:
-    planner: web_console.plan_certificates
+    planner: _jobs/web_console.py:CERTIFICATES
     step: "{{ __kvm_step }}"
     results: {keys: __web_console_keys}
   run_once: true
   register: __web_console_next
 
 - name: Apply the plan for the certificates
-  ansible.builtin.include_tasks: "{{ __web_console_next_step.file }}"
-  loop: "{{ __web_console_next.steps[inventory_hostname] }}"
-  loop_control:
-    loop_var: __web_console_next_step
-    label: "{{ __web_console_next_step.name }}"
+  ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:
-    __kvm_step: "{{ __web_console_next_step }}"
+    __kvm_steps: "{{ __web_console_next.steps[inventory_hostname] }}"

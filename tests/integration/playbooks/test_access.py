@@ -12,7 +12,7 @@ from dataclasses import replace
 
 import pytest
 import yaml
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.access import plan_access
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.access.planner import plan_access
 
 from tests.integration.playbooks.running import ROOT, run_command, run_playbook
 from tests.integration.support.access import (

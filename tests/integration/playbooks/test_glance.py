@@ -10,7 +10,10 @@ import re
 
 import pytest
 import yaml
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._catalog.images import resolve_images, with_osinfo
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.templates.images import (
+    resolve_images,
+    with_osinfo,
+)
 
 from tests.integration.playbooks.running import ROOT, play
 from tests.integration.support.fixtures import HOST, assert_success

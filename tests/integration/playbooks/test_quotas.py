@@ -117,7 +117,7 @@ def test_clone_of_a_new_vm_does_not_pass_in_a_later_turn(names):
 def test_growth_by_another_run_is_reported():
     """A variable that is evaluated after the check takes the place of the other run."""
     grow = f"{ROOT}/tests/lab/lab exec h2 virsh setvcpus {PREFIX}old 16 --maximum --config"
-    parallel = f"{{{{ (lookup('pipe', '{grow}') and 4) or 4 if __vm_fleet_rollout_step is defined else 4 }}}}"
+    parallel = f"{{{{ (lookup('pipe', '{grow}') and 4) or 4 if __kvm_step.name | default('') == 'turn' else 4 }}}}"
     output = succeeded(provision([vm("a", "h1", 3)], kvm_parallel=parallel))
     assert "the limit is 16, and 19 is in use, which is more than this run has planned" in output
 

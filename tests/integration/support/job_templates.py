@@ -18,7 +18,7 @@ import yaml
 
 from tools.link import ROOT
 
-JOB_TEMPLATES = yaml.safe_load((ROOT / "playbooks" / "vars" / "awx.yml").read_text())["__awx_job_templates"]
+JOB_TEMPLATES = yaml.safe_load((ROOT / "playbooks" / "vars" / "declarations.yml").read_text())["__awx_job_templates"]
 ANSWER_TYPES = {"text": str, "password": str, "integer": int, "multiplechoice": str, "multiselect": list}
 
 

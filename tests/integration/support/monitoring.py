@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._history import merge_history
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.host_histories import merge_history
 
 from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import DIRTY, assert_success

@@ -19,7 +19,7 @@ from pathlib import Path
 import jsonschema
 import pytest
 import yaml
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declarations import inventory_options
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables.declarations import inventory_options
 
 from tests.integration.support.job_templates import JOB_TEMPLATES, survey_variables
 from tests.unit.awx.fake_awx import FakeAwx

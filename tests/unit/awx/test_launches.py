@@ -18,8 +18,8 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._access.grants import LEVELS
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._self_service.setup import awx_access, awx_teams
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.access.grants import LEVELS
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.self_service.setup import awx_access, awx_teams
 
 from tests.integration.support.job_templates import JOB_TEMPLATES
 from tools.bootstrap import OLDEST_VENV

@@ -48,7 +48,7 @@ def test_roles_accept_the_defaults_of_the_playbooks(tmp_path: Path) -> None:
         [*command, "kvmops.datacenter.site"], input="", capture_output=True, text=True, check=False
     )
     assert process.returncode == 0, process.stdout + process.stderr
-    assert re.findall(r"item=(\w+)", process.stdout) == ["onboarding", "ha", "fleet"]
+    assert re.findall(r"item=(\w+)", process.stdout) == ["onboarding", "ha", "vms"]
 
 
 @pytest.mark.parametrize("playbook", PLAYBOOKS, ids=lambda path: path.stem)

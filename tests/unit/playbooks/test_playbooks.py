@@ -11,7 +11,8 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.deprecated import VARIABLES
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declarations import inventory_options
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.site import PARTS
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables.declarations import inventory_options
 
 ROOT = Path(__file__).resolve().parents[3]
 PLAYBOOKS = sorted((ROOT / "playbooks").glob("*.yml"))
@@ -19,8 +20,7 @@ TASKS = sorted([*ROOT.glob("playbooks/tasks/**/*.yml"), *ROOT.glob("roles/*/task
 
 
 def test_order_and_tags_of_site() -> None:
-    ((begin, *_rest),) = [play["tasks"] for play in yaml.safe_load((ROOT / "playbooks" / "site.yml").read_text())]
-    files = [ROOT / f"playbooks/tasks/site/{name}.yml" for name in begin["kvmops.datacenter._begin"]["planners"]]
+    files = [ROOT / f"playbooks/tasks/site/{name}.yml" for name in PARTS]
     tags = [tag for file in files for task in yaml.safe_load(file.read_text()) for tag in task["tags"]]
     assert tags == [
         "hosts",
@@ -59,7 +59,7 @@ def test_every_task_passes_the_uri(file: Path) -> None:
 def test_steps_do_not_inherit_the_tags_of_the_plan(file: Path) -> None:
     """With the tags of an import, `--tags preflight` would run all steps."""
     imports = [task for task in yaml.safe_load(file.read_text()) if "ansible.builtin.import_tasks" in task]
-    assert [task.get("tags") for task in imports] == [None]
+    assert [task for task in imports if "tags" in task] == []
 
 
 def test_no_decision_is_computed_in_jinja() -> None:
@@ -67,6 +67,12 @@ def test_no_decision_is_computed_in_jinja() -> None:
     assert [
         file for file in files if re.search(r"\{%-? *(for|set)\b", file.read_text()) and "awx" not in file.name
     ] == []
+
+
+def test_derived_variables_have_no_conditions() -> None:
+    """The exception only converts null for ansible-core 2.18."""
+    derived = yaml.safe_load((ROOT / "playbooks/vars/derived.yml").read_text())
+    assert [name for name, text in derived.items() if re.search(" (if|and) ", text)] == ["ha_watchdog_quorum_device"]
 
 
 def test_every_inventory_variable_is_declared_and_documented() -> None:

@@ -27,8 +27,8 @@ def test_the_inventory_with_all_features_uses_each_part(tmp_path: Path) -> None:
     command = [ANSIBLE, f"--inventory={inventory}", "--check", "--tags=always", "kvmops.datacenter.site"]
     process = subprocess.run(command, input="", capture_output=True, text=True, check=False)
     assert process.returncode == 0, process.stdout + process.stderr
-    # fleet_with_rights imports fleet.
-    used = {"fleet", *re.findall(r"item=(\w+)", process.stdout)}
+    # vms_with_rights imports vms.
+    used = {"vms", *re.findall(r"item=(\w+)", process.stdout)}
     parts = {file.stem for file in ROOT.glob("playbooks/tasks/site/*.yml")}
     assert used == parts, "turn the new part on in tests/ha/all_features.py, and check it in tests/ha/test_site.py"
 

@@ -19,7 +19,7 @@ import pytest
 
 PLUGINS = Path(__file__).parents[3] / "plugins"
 MODULE_UTILS = PLUGINS / "module_utils"
-HEADINGS = {"module_utils": "### The library of the hosts"}
+HEADINGS = {"module_utils": "### The library of the hosts", "plugin_utils": "### The library of the control node"}
 
 
 def documented_order(library):

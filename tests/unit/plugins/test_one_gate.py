@@ -47,15 +47,15 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_libvirt/streams.py:_private_file open",
         "module_utils/_libvirt/streams.py:download_file truncate",
         "module_utils/_template/installer.py:create_empty_image qemu-img create",
-        "plugin_utils/_atomic_download.py:_delete_partial os.unlink",
+        "plugin_utils/_actions/atomic_download.py:_delete_partial os.unlink",
     },
     "a file on the control node that the user specified as the destination": {
         "action/_support_bundle.py:_pack os.replace",
         "action/_support_bundle.py:_pack unlink",
-        "plugin_utils/_atomic_download.py:commit os.replace",
-        "plugin_utils/_atomic_download.py:write write_bytes",
-        "plugin_utils/_bundle.py:write_archive open",
-        "plugin_utils/_registration/files.py:append_line open",
+        "plugin_utils/_actions/atomic_download.py:commit os.replace",
+        "plugin_utils/_actions/atomic_download.py:write write_bytes",
+        "plugin_utils/_jobs/support_bundle.py:write_archive open",
+        "plugin_utils/_jobs/registration/files.py:append_line open",
     },
     "the directory of the self-test, which only has the boot sector and the backups of its own VMs": {
         "module_utils/_host/selftest/leftovers.py:clean_up shutil.rmtree",
@@ -69,10 +69,10 @@ ALLOWED: dict[str, set[str]] = {
         "module_utils/_system/files.py:apply os.unlink",
     },
     "temporary files of Ansible on the control node": {
-        "action/_registration.py:_phase_read write_text",
         "action/_support_bundle.py:_collect write_text",
-        "plugin_utils/_drift/record.py:forget unlink",
-        "plugin_utils/_summary.py:begin unlink",
+        "plugin_utils/_engine/store.py:clear unlink",
+        "plugin_utils/_engine/store.py:put replace",
+        "plugin_utils/_engine/store.py:put write_text",
     },
     "files of the collection in /run": {
         "module_utils/_core/locks.py:lock_objects open",
@@ -178,9 +178,7 @@ ALLOWED: dict[str, set[str]] = {
     "the lock of self-service, and the temporary files of a request": {
         "module_utils/_host/self_service/lease.py:_opened open",
         "module_utils/_host/self_service/lease.py:_write os.ftruncate",
-        "plugin_utils/_self_service/phases.py:_answer write_text",
-        "plugin_utils/_self_service/store.py:put replace",
-        "plugin_utils/_self_service/store.py:put write_text",
+        "plugin_utils/_jobs/self_service/phases.py:answer write_text",
     },
     "/dev/null": {"module_utils/_vm/backup/guard.py:_guard open"},
     "an option with the name of a method": {

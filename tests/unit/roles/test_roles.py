@@ -15,7 +15,8 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.hosts import planner_module
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.planner import load_planner
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.site import PARTS
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import settings_of
 
@@ -144,10 +145,13 @@ ERRORS: list[tuple[str, dict[str, Any], str]] = [
     ("networks", {"batch_size": 0}, "cluster_networking_batch_size 0 is out of range."),
     ("evacuation", {"strategies": {"a": "leave"}}, ""),
     ("evacuation", {"strategies": {"a": "stop"}}, "host_maintenance_strategies must contain"),
-    ("fleet", {}, ""),
-    ("fleet", {"purge_limit": 101}, "vm_fleet_purge_limit 101 is out of range."),
-    ("fleet", {"purge_limit": -1}, "vm_fleet_purge_limit -1 is out of range."),
-    ("fleet", {"purge": True}, "vm_fleet_purge requires vm_fleet_name"),
+    ("vms", {}, ""),
+    ("vms", {"purge_limit": 101}, "vm_fleet_purge_limit 101 is out of range."),
+    ("vms", {"purge_limit": -1}, "vm_fleet_purge_limit -1 is out of range."),
+    ("vms", {"purge": True}, "vm_fleet_purge requires vm_fleet_name"),
+    ("vms", {"purge": True, "name": "a"}, ""),
+    ("vms", {"purge": True, "name": "kvm_hosts", "has_name": False, "has_list": True}, "vm_fleet_purge requires"),
+    ("vms", {"purge": True, "name": "a", "has_name": True, "has_list": False}, "vm_fleet_purge requires"),
     ("onboarding", {"renew_days": 365}, "host_onboarding_renew_days 365 is out of range."),
     ("onboarding", AWX, "Certificate authority: its key would be stored in the container"),
     ("onboarding", {**AWX, "ca_host": "admin"}, ""),
@@ -158,7 +162,7 @@ ERRORS: list[tuple[str, dict[str, Any], str]] = [
 
 @pytest.mark.parametrize(("planner", "values", "message"), ERRORS)
 def test_invalid_variables_are_rejected(planner: str, values: dict[str, Any], message: str) -> None:
-    module = planner_module(planner)
-    error = " ".join(module.check(settings_of(module.ROLE, **values)))
+    found = load_planner({**PARTS, "evacuation": "_jobs/maintenance/evacuation.py:CHECKS"}[planner])
+    error = " ".join(found.check(settings_of(found.role, **values)))
     assert error.startswith(message)
     assert bool(error) == bool(message)

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The file with the rules of polkit. The control node writes its text (plugin_utils/_access/policy.py)."""
+"""The file with the rules of polkit. The control node writes its text (plugin_utils/_jobs/access/policy.py)."""
 
 from __future__ import annotations
 

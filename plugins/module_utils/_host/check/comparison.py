@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from itertools import product
-from typing import Any
 
-Facts = Mapping[str, Any]
+from ..._core.facts import Facts
+
 _MAX_CLOCK_SECONDS = 2
 
 

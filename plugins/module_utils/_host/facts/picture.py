@@ -7,9 +7,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection
-from typing import Any
+from typing import Any, cast
 
 from ..._core.errors import KvmError
+from ..._core.facts import Facts
 from ..._core.hypervisor import Hypervisor, libvirt_errors
 from ..._core.libs import libvirt
 from ..._failover.member import read_member
@@ -18,6 +19,7 @@ from ..._libvirt.maintenance import read_maintenance
 from ..._libvirt.record_store import read_store
 from ..._storage.usage.in_use import own_shared_images
 from ..._vm.current.facts import read_vms
+from .model import HostState, VmSummary
 from .offer import Offer
 
 PARTS = ("addresses", "capacity", "ha", "images", "names", "placement", "records", "snapshots", "templates")
@@ -25,32 +27,34 @@ _FILTER_KEYS = ("filter", "security_groups")
 _VM_KEYS = ("name", "state", "uuid", "vcpus", "memory", "template", "fleet", "project", "owner", "tags", "metadata")
 
 
-def host_state(
-    host: Hypervisor, parts: Collection[str], records_of: str = "", period: int | None = None
-) -> dict[str, Any]:
+def host_state(host: Hypervisor, parts: Collection[str], records_of: str = "", period: int | None = None) -> HostState:
     """Return the VMs and the maintenance state of a host, the requested `PARTS`, and the records of another host.
 
     With a `period` in seconds, the part `placement` also has the load.
     """
-    records = _records(host, parts, records_of)
+    state = _records(host, parts, records_of)
+    offer = None
     with libvirt_errors(f"{host.uri}: read the status of the host"):
-        # Only the creation of VMs reads the templates, and it moves no disks.
-        offer = Offer(host, period, with_disks="templates" not in parts) if "placement" in parts else None
-        offered = {"placement": offer.of_host()} if offer else {}
-        capacity = {"capacity": hardware_facts(host.connection)} if "capacity" in parts else {}
-        templates = {"templates": _templates(host)} if "templates" in parts else {}
-        names = {"names": _names(host.connection)} if "names" in parts else {}
+        if "placement" in parts:
+            # Only the creation of VMs reads the templates, and it moves no disks.
+            offer = Offer(host, period, with_disks="templates" not in parts)
+            state["placement"] = offer.of_host()
+        if "capacity" in parts:
+            state["capacity"] = hardware_facts(host.connection)
+        if "templates" in parts:
+            state["templates"] = _templates(host)
+        if "names" in parts:
+            state["names"] = _names(host.connection)
     vms = read_vms(host, None, "addresses" in parts, True, "snapshots" in parts, offer.of_vm if offer else None)
-    vms = [vm for vm in vms if vm["name"] not in records.get("obsolete", ())]
-    state = {
-        **records,
-        **names,
-        "vms": [_summary(vm) for vm in vms if vm["state"] != "absent"],
-        "maintenance": read_maintenance(host),
-        "hostname": host.connection.getHostname(),
-    }
-    images = {"images_in_use": own_shared_images(host)} if "images" in parts else {}
-    return {**state, **offered, **capacity, **templates, **images, **({"ha": ha_facts(host)} if "ha" in parts else {})}
+    obsolete = state.get("obsolete", ())
+    state["vms"] = [_summary(vm) for vm in vms if vm["state"] != "absent" and vm["name"] not in obsolete]
+    state["maintenance"] = read_maintenance(host)
+    state["hostname"] = host.connection.getHostname()
+    if "images" in parts:
+        state["images_in_use"] = own_shared_images(host)
+    if "ha" in parts:
+        state["ha"] = ha_facts(host)
+    return state
 
 
 def _names(connection: Any) -> dict[str, list[str]]:
@@ -76,31 +80,36 @@ def _templates(host: Hypervisor) -> dict[str, Any] | None:
     return found
 
 
-def _records(host: Hypervisor, parts: Collection[str], other: str) -> dict[str, Any]:
+def _records(host: Hypervisor, parts: Collection[str], other: str) -> HostState:
     """Return what the records on shared storage say. `obsolete` definitions are no VMs of this host."""
     if not (other or read_store(host) or ("records" in parts and read_member(host))):
         return {}
     from ..._vm.recovery import state
 
-    own = {"records": state.own_records(host)} if "records" in parts else {}
-    lost = {"records_of": state.records_of(host, other)} if other else {}
-    return {"obsolete": state.obsolete_names(host), **own, **lost}
+    found: HostState = {}
+    if "records" in parts:
+        found["records"] = state.own_records(host)
+    if other:
+        found["records_of"] = state.records_of(host, other)
+    found["obsolete"] = state.obsolete_names(host)
+    return found
 
 
-def _summary(vm: dict[str, Any]) -> dict[str, Any]:
+def _summary(vm: Facts) -> VmSummary:
     """Return only what planners need, because the control node has this for all VMs of all hosts."""
-    nics = [{key: nic[key] for key in ("mac", "network") if key in nic} for nic in vm["nics"]]
-    status = vm["status"]
-    return {
-        **{key: vm.get(key) for key in _VM_KEYS},
-        "nics": nics,
-        "ip": status["ip"],
-        "snapshots": status.get("snapshots", []),
-        **({"stateless": True} if any(disk.get("transient") for disk in vm["disks"]) else {}),
-        **({"filtered": True} if any(nic.get(key) for nic in vm["nics"] for key in _FILTER_KEYS) else {}),
-        **({"incomplete": True} if status.get("incomplete") else {}),
-        **({"needs": vm["needs"]} if "needs" in vm else {}),
-    }
+    summary = cast(VmSummary, {key: vm.get(key) for key in _VM_KEYS})
+    summary["nics"] = [{key: nic[key] for key in ("mac", "network") if key in nic} for nic in vm["nics"]]
+    summary["ip"] = vm["status"]["ip"]
+    summary["snapshots"] = vm["status"].get("snapshots", [])
+    if any(disk.get("transient") for disk in vm["disks"]):
+        summary["stateless"] = True
+    if any(nic.get(key) for nic in vm["nics"] for key in _FILTER_KEYS):
+        summary["filtered"] = True
+    if vm["status"].get("incomplete"):
+        summary["incomplete"] = True
+    if "needs" in vm:
+        summary["needs"] = vm["needs"]
+    return summary
 
 
 def ha_facts(host: Hypervisor) -> dict[str, Any]:

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read the history and the events of a host. plugin_utils/_history.py merges those of all hosts."""
+"""Read the history and the events of a host. plugin_utils/_jobs/report/host_histories.py merges those of all hosts."""
 
 from __future__ import annotations
 

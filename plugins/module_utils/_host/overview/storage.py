@@ -12,6 +12,7 @@ from functools import partial
 from typing import Any
 
 from ..._core.errors import KvmError
+from ..._core.facts import Facts
 from ..._core.hypervisor import Hypervisor
 from ..._core.libs import libvirt
 from ..._libvirt.pool_types import DIRECTORIES, POOL_TYPES
@@ -33,7 +34,6 @@ from ..._vm.trash.state import read_entries
 from ..facts.offer import is_shared_pool
 from .sources import Sources
 
-Facts = dict[str, Any]
 _POOL_SECONDS = 10
 
 

@@ -13,6 +13,7 @@ from itertools import accumulate
 from typing import Any
 
 from ..._core.errors import KvmError
+from ..._core.facts import Facts
 from ..._core.hypervisor import NO_DOMAIN, Hypervisor, lookup_or_none
 from ..._core.libs import libvirt
 from ..._core.units import MIB
@@ -31,7 +32,6 @@ from ..._vm.guest.status import Agents
 from ..._vm.guest.survey import ask_agents
 from .sources import Sources
 
-Facts = dict[str, Any]
 _AGENT_SECONDS, _SCREEN_SECONDS, _PARALLEL = 10, 5, 4
 _SCREEN_BYTES, _MOST_ADDRESSES = 64 * MIB, 16
 # VIR_ERR_OPERATION_TIMEOUT, VIR_ERR_AGENT_UNRESPONSIVE, VIR_ERR_AGENT_COMMAND_TIMEOUT

@@ -6,14 +6,14 @@
 from __future__ import annotations
 
 import os
-from typing import Any
 
 from ..._core.hypervisor import Hypervisor, libvirt_errors
 from ..._core.libs import libvirt
+from ..facts.model import HostState
 from ..trust.ssh import KEY
 
 
-def adoption_facts(host: Hypervisor) -> dict[str, Any]:
+def adoption_facts(host: Hypervisor) -> HostState:
     """Return the names of the `transient` VMs, and whether the host `is_onboarded`."""
     with libvirt_errors(f"{host.uri}: list the VMs"):
         transient = host.connection.listAllDomains(libvirt.VIR_CONNECT_LIST_DOMAINS_TRANSIENT)

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ..._core.facts import Facts
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Outcome, Plan
 from ..._system.machine import apply_plan, locked_system, require_system
@@ -16,7 +17,6 @@ from . import certificates, ssh
 from .signing import plan_signing, signed_certificates
 
 Params = Mapping[str, Any]
-Facts = dict[str, Any]
 
 
 def trust_options() -> dict[str, Any]:

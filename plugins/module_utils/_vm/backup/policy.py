@@ -6,12 +6,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from fnmatch import fnmatchcase
+from collections.abc import Iterable, Mapping, Sequence
 from posixpath import normpath
 from typing import Any
 
 from ..._core.errors import ValidationError
+from ..._core.facts import Facts
+from ..._core.selection import BARE, Selector, words_of
 from ..._core.text import printable
 from .spec import backup_options, checked_options
 
@@ -38,10 +39,9 @@ def read_policies(entries: Iterable[Policy], target: str) -> list[dict[str, Any]
     for entry in entries:
         name = str(entry.get("name") or "")
         label, select = f"Backup policy '{printable(name[:60])}'", entry.get("select")
-        texts = map(str, select if isinstance(select, (list, tuple)) else ["all" if select is None else select])
         policy = {
             "name": name,
-            "select": [word.strip() for text in texts for word in re.split("[,\n]", text) if word.strip()],
+            "select": words_of("all" if select is None else select),
             "target": str(entry.get("target") or target),
             "schedule": " ".join(str(entry.get("schedule") or "").split()),
             **{option: entry[option] for option in OPTIONS if entry.get(option) is not None},
@@ -90,19 +90,21 @@ def task_options(policy: Policy) -> dict[str, Any]:
         raise ValidationError(f"Backup policy '{policy['name']}': {error}") from error
 
 
-def selects(word: str, host: str, vm: Mapping[str, Any]) -> bool:
-    """Return whether a word selects a VM. A host only knows its own VMs, so groups always need their prefix."""
-    values = [("vm", vm["name"]), ("on", host), *(("tag", tag) for tag in vm.get("tags") or ())]
-    values += [(kind, str(vm.get(kind) or "").partition(":")[0]) for kind in ("fleet", "project", "template")]
-    groups = {f"{kind}_{value}" for kind, value in values if value}
-    spellings = {"all", vm["name"], *groups, *(re.sub(r"\W", "_", group) for group in groups)}
-    return word in spellings or fnmatchcase(vm["name"], word)
+def policies_of(policies: Sequence[Policy], host: str, vm: Facts) -> list[Policy]:
+    """Return the first policy for each target that selects a VM. A second one would prune the backups of the first.
 
-
-def policies_of(policies: Sequence[Policy], host: str, vm: Mapping[str, Any]) -> Iterator[Policy]:
-    """Yield the first policy for each target that selects a VM. A second one would prune the backups of the first."""
-    targets = set()
+    A tag or a host without its prefix gives way to all other words. The word may mean a VM on another host, and its
+    policy must not prune the backups that this VM has under another one.
+    """
+    selector = Selector([(host, vm)], bare=())
+    certain, doubtful = [], []
     for policy in policies:
-        if normpath(policy["target"]) not in targets and any(selects(word, host, vm) for word in policy["select"]):
-            targets.add(normpath(policy["target"]))
-            yield policy
+        meanings = {meaning for word in policy["select"] for meaning in selector.meanings(word)}
+        if meanings.difference(BARE):
+            certain.append(policy)
+        elif meanings:
+            doubtful.append(policy)
+    by_target: dict[str, Policy] = {}
+    for policy in (*certain, *doubtful):
+        by_target.setdefault(normpath(policy["target"]), policy)
+    return list(by_target.values())

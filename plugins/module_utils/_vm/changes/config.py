@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Changes to the definition of a VM. Others are in live_changes.py, power.py, and for volumes in _storage."""
+"""Changes to the definition of a VM. Others are in live.py, power.py, and for volumes in _storage."""
 
 from __future__ import annotations
 

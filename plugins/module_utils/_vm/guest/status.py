@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ..._core.errors import KvmError
+from ..._core.facts import Facts
 from ..._core.hypervisor import Hypervisor
 from ..._xml.xml import parse_xml
 from .addresses import Addresses, addresses_from, addresses_of_all
@@ -18,7 +19,6 @@ from .survey import NoAgentError, ask_agents, live_xml
 if TYPE_CHECKING:
     from .facts import Guest
 
-Facts = dict[str, Any]
 
 _SILENT = ("unresponsive", "not_asked")
 

@@ -4,7 +4,7 @@
 """Plan to rename a VM.
 
 As long as the VM has its former name, it is planned and changed under that name. The rename comes after all other
-changes, and before the start. The metadata field `rename` is its journal, see rename_changes.py.
+changes, and before the start. The metadata field `rename` is its journal, see _vm/changes/rename.py.
 """
 
 from __future__ import annotations

@@ -21,6 +21,8 @@ from ..._libvirt.needs import needs_of
 from ..._libvirt.record_store import Store, domain_with, read_store
 from ..._xml.xml import parse_xml
 
+_LABELS = ("tags", "fleet", "template", "project", "owner", "metadata")
+
 
 class RecordedVm(TypedDict):
     """A VM whose record names `host`. `needs` has the format of the option `vms` of kvm_placement."""
@@ -44,7 +46,7 @@ def _plain(record: Mapping[str, Any]) -> RecordedVm:
         ha=False,
         needs={
             **needs_of(xml),
-            **{key: stored[key] for key in ("tags", "project", "owner", "metadata") if key in stored},
+            **{key: stored[key] for key in _LABELS if key in stored},
         },
     )
 

@@ -16,7 +16,7 @@ import pytest
 from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
 from ansible_collections.kvmops.datacenter.plugins.action import kvm_template
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._transfer import transit_name
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._actions.transfer import transit_name
 
 IMAGE = bytes(510) + b"\x55\xaa" + bytes(512)
 SHA = hashlib.sha256(IMAGE).hexdigest()

@@ -17,7 +17,7 @@ from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.action import ActionBase
 from ansible_collections.kvmops.datacenter.plugins.action import kvm_volume
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._transfer import transit_name
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._actions.transfer import transit_name
 
 CONTENT = b"volume" * 1000
 SHA = hashlib.sha256(CONTENT).hexdigest()

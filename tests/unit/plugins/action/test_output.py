@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.progress import progress_in
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._module_progress import may_wait
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._actions.module_progress import may_wait
 
 ROOT = Path(__file__).parents[4]
 MODULE, ARGUMENTS = "kvmops.datacenter.kvm_vm_info", "uri=test:///default query=[].name"

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from ansible.plugins.loader import lookup_loader
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declarations import misspelled_variables
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables.declarations import misspelled_variables
 
 ROOT = Path(__file__).resolve().parents[4]
 

@@ -13,7 +13,7 @@ import pytest
 from ansible.module_utils.common.yaml import yaml_load
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.as_typed import VALUE, as_typed
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.deprecated import current_arguments
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declarations import inventory_options
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables.declarations import inventory_options
 
 from tests.unit.default_host import URI, default_host
 from tests.unit.options import MODULES, PACKAGE, run, spec_of

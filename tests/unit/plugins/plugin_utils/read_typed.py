@@ -14,7 +14,7 @@ from ansible.parsing.vault import VaultSecret
 from ansible.template import Templar
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.as_typed import as_typed
 from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec import vm_arguments
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._typed_text import TypedText
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._ansible.typed_text import TypedText
 
 SPEC = {**vm_arguments(), "version": {"type": "str"}}
 TRUSTED = {"trusted_as_template": True} if hasattr(ansible.template, "trust_as_template") else {}

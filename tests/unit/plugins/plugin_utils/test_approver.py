@@ -11,8 +11,8 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.registration.request import fingerprint
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._registration.approver import Approver
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._registration.hosts import Hosts
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.registration.approver import Approver
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.registration.hosts import Hosts
 
 KEY = f"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI{'A' * 43}"
 CLIENT = SimpleNamespace(pinning=lambda key: key, known_keys=dict, known_as="new", known_hosts="")

@@ -15,7 +15,7 @@ import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.support import collect, documents, logs
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.support.scrub import remover, scrub
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.support.sources import Command, Files, plain
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils import _bundle
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs import support_bundle
 
 OWN = "<domain><metadata><k:vm xmlns:k='urn:kvmops:datacenter:1'>{}</k:vm></metadata></domain>"
 
@@ -94,7 +94,7 @@ def test_limits_and_errors_are_gaps(tmp_path, monkeypatch):
     collection.add_command(Command("slow", "sleep", plain))
     for source in (Files("*.xml", documents.xml_document), Files("a.log", plain, 1024), Files("b.log", plain)):
         collection.add_files(source, str(tmp_path))
-    files, gaps = _bundle.unpack(collection.packed())
+    files, gaps = support_bundle.unpack(collection.packed())
     assert files == {"slow": "part", "a.log": "end\n"}
     assert [gap.partition(":")[0] for gap in gaps] == ["slow", "a.xml", "a.log", "b.log"]
 
@@ -103,8 +103,8 @@ def test_names_from_hosts_stay_in_their_directory(tmp_path):
     content = {"files": dict.fromkeys(["../../a", "/b", "c\\..\\\n"], ""), "gaps": []}
     answers = {"h/1": base64.b64encode(zlib.compress(json.dumps(content).encode())).decode(), "h2": "damaged"}
     for host, packed in answers.items():
-        _bundle.answer_of(tmp_path, host).write_text(json.dumps({"packed": packed}))
-    manifest = _bundle.write_archive(str(tmp_path / "a.tar.gz"), "r", tmp_path, [*answers, "h3"], {})
+        support_bundle.answer_of(tmp_path, host).write_text(json.dumps({"packed": packed}))
+    manifest = support_bundle.write_archive(str(tmp_path / "a.tar.gz"), "r", tmp_path, [*answers, "h3"], {})
     with tarfile.open(tmp_path / "a.tar.gz") as archive:
         names = [name.removeprefix("r/hosts/h%2F1/") for name in archive.getnames()]
     assert names == ["_../_../a", "_/b", "c%5C..%5C%0A", "r/manifest.json"]

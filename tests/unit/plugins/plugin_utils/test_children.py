@@ -15,7 +15,11 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import KvmError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._worker_processes import Job, JobResult, run_all
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.worker_processes import (
+    Job,
+    JobResult,
+    run_all,
+)
 
 from tests.unit.plugins.plugin_utils.patience import advance_clock_per_result
 
@@ -105,7 +109,7 @@ def test_workers_are_killed_if_the_run_is_interrupted(tmp_path: Path, monkeypatc
         wait_for_content(pid_file)
         raise KeyboardInterrupt
 
-    target = "ansible_collections.kvmops.datacenter.plugins.plugin_utils._worker_processes.wait"
+    target = "ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.worker_processes.wait"
     monkeypatch.setattr(target, interrupt)
     with pytest.raises(KeyboardInterrupt):
         run_all({"slow": partial(hang, pid_file)}, 60, 1)

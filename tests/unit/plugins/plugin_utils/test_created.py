@@ -9,7 +9,7 @@ import json
 
 import pytest
 from ansible.parsing.dataloader import DataLoader
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils import _created
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine import created
 
 IMPORT = {"ansible.builtin.import_playbook": "kvmops.datacenter.provision"}
 
@@ -21,5 +21,5 @@ IMPORT = {"ansible.builtin.import_playbook": "kvmops.datacenter.provision"}
 def test_playbook_of_a_user_is_known_if_it_only_imports_those_of_the_collection(plays, expected, tmp_path, monkeypatch):
     file = tmp_path / "play.json"
     file.write_text(json.dumps(plays))
-    monkeypatch.setattr(_created.context, "CLIARGS", {"args": [str(file)]})
-    assert _created.is_known(DataLoader()) is expected
+    monkeypatch.setattr(created.context, "CLIARGS", {"args": [str(file)]})
+    assert created.is_known(DataLoader()) is expected

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import MIB
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._transfer_progress import (
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._actions.transfer_progress import (
     file_size,
     format_progress,
     read_position,

@@ -14,9 +14,9 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._host.registrati
     fingerprint,
     parse_request,
 )
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._registration import approval, invitations
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._registration.approval import Inventory, Machine
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._registration.snippets import snippets
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.registration import approval, invitations
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.registration.approval import Inventory, Machine
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.registration.snippets import snippets
 
 from tests.unit.plugins.module_utils.vm.real_cloud_init import cloud_config_of, cloudinit
 

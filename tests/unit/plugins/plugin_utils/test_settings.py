@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.settings import Settings
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables.settings import Settings
 
 
 def values(key, variables):

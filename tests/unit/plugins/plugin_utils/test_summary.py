@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._summary import Change, changes_in, summary
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.summary import Change, changes_in, summary
 
 
 def plan(*entries):

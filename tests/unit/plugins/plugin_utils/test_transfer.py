@@ -12,8 +12,11 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.action import kvm_volume
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils import _transfer
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._transfer import abandoned_directories, transit_name
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._actions import transfer
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._actions.transfer import (
+    abandoned_directories,
+    transit_name,
+)
 
 ACTIVE = transit_name()
 MACHINE, _DASH, PROCESS = ACTIVE.rpartition("-")
@@ -44,7 +47,7 @@ def test_abandoned_directories(line: str, is_abandoned: bool) -> None:
 
 
 def test_only_the_age_is_checked_without_proc(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(_transfer, "_PROC", tmp_path)
+    monkeypatch.setattr(transfer, "_PROC", tmp_path)
     name = transit_name()
     assert list(abandoned_directories(f"new /t/a/{name}\nold /t/b/{name}")) == ["/t/b"]
 

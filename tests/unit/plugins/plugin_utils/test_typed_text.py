@@ -21,8 +21,8 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible.template import Templar
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.as_typed import as_typed
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.settings import Settings
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._typed_text import _parsed, _search, _with_text
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._ansible.typed_text import _parsed, _search, _with_text
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables.settings import Settings
 from hypothesis import given, reject
 from hypothesis import strategies as st
 

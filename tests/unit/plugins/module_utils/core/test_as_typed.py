@@ -15,8 +15,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.arguments 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.as_typed import as_typed
 from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec import vm_arguments
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._entries import entry_errors
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._storage.pools import storage_layout
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.pools import storage_layout
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables.entries import entry_errors
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -15,8 +15,8 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.deprecated
     with_observed,
 )
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.template_defaults import same_defaults
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._entries import entry_errors
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declarations import misspelled_variables
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables.declarations import misspelled_variables
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables.entries import entry_errors
 
 from tests.unit.options import MODULES, ROOT, arguments_with, options_in, spec_of
 

@@ -14,7 +14,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.monitoring import database, history
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.monitoring.database import DAY, HOUR, MINUTE
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.monitoring.samples import Sample, add_samples
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._history import merge_history
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.host_histories import merge_history
 
 NOON = 20_000 * DAY + 12 * HOUR
 MIB = 1024**2

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._access.grants import (
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.access.grants import (
     Grant,
     at_least,
     level_on,
-    matches,
     read_grants,
+    selector_of,
 )
 
 WEB = {"name": "web01", "state": "running", "owner": "alice", "project": "shop", "tags": ["web"], "template": "deb:3"}
@@ -58,12 +58,19 @@ def test_refused(entries, message):
 
 def test_words():
     selecting = ["all", "web01", "web*", "vm_web01", "owner_alice", "project_shop", "tag_web", "template_deb", "on_h1"]
-    others = ["own", "web", "shop", "h1", "on_h2", "fleet_", "fleet_None", "owner_Alice"]
-    assert [word for word in selecting + others if matches(word, WEB, "h1")] == selecting
+    others = ["web", "shop", "h1", "on_h2", "fleet_", "fleet_None", "owner_Alice", "tag_w*"]
+    assert [word for word in selecting + others if selector_of([("h1", WEB)]).strictly(word)] == selecting
 
 
 def test_a_name_never_joins_a_group():
-    assert not any(matches(word, {"name": word}) for word in ("own", "tag_web", "project_shop", "owner_alice"))
+    for word in ("own", "tag_web", "project_shop", "owner_alice"):
+        assert level_on([Grant("user", ("ann",), vms=(word,))], "ann", (), {"name": word}) == ""
+
+
+def test_a_group_needs_its_exact_name():
+    """kvm_select also accepts the name that Ansible gives the group, which several tags can have."""
+    selector = selector_of([("h1", {"name": "a", "tags": ["tier-1"]})])
+    assert (selector.strictly("tag_tier-1"), selector.strictly("tag_tier_1")) == ({0}, set())
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,10 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._catalog.images import resolve_images, with_osinfo
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.templates.images import (
+    resolve_images,
+    with_osinfo,
+)
 
 
 def test_name_that_is_not_listed_is_explained():

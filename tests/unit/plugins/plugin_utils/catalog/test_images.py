@@ -14,7 +14,7 @@ from ansible.errors import AnsibleFilterError, AnsibleLookupError
 from ansible.parsing.dataloader import DataLoader
 from ansible_collections.kvmops.datacenter.plugins.filter.resolve_images import FilterModule
 from ansible_collections.kvmops.datacenter.plugins.lookup.image_catalog import LookupModule
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._catalog.images import read_catalog
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.templates.images import read_catalog
 
 SHIPPED = Path(__file__).resolve().parents[5] / "roles" / "template_library" / "files" / "catalog"
 resolve_images = FilterModule().filters()["resolve_images"]

@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._catalog.images import read_catalog
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.templates.images import read_catalog
 from hypothesis import given
 
 from tests.unit.damage import damaged, many_examples

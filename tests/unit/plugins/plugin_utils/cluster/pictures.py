@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections import defaultdict
 
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture import Cluster, Host
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play import declarations
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.picture import Cluster, Host
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables import declarations
 
 MEMBERS = ("h1", "h2", "h3")
 OFFER = {"memory": "64GiB", "memory_available": "32GiB", "cpus": 4}

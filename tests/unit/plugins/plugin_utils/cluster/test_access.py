@@ -10,15 +10,15 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.access.rules import check_peer_uris, pack, unpack
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._access.grants import read_grants
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._access.policy import (
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.access import planner as access
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.access.grants import read_grants
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.access.policy import (
     losers,
     policy_in,
     policy_of,
     rules_of,
     vm_table,
 )
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import access
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import MEMBERS, cluster, steps_of, vm
 

@@ -17,9 +17,9 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.desired_
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.facts import vm_facts
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.current.state import VmState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.options.spec import VmSpec
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._adopt import files
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._adopt.proof import proven
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.adopt import plan_adoption
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.adopt import files
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.adopt.planner import plan_adoption
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.adopt.proof import proven
 from lxml import etree
 
 from tests.unit.plugins.module_utils.domain_xml.corpus.cases import corpus

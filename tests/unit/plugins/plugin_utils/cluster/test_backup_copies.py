@@ -9,8 +9,8 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import backups
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.restore import plan_restore
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.backup import backups
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.backup.restore import plan_restore
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, settings_of, vm
 

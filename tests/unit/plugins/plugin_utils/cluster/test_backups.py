@@ -9,9 +9,9 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.backups import plan_backups
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture import Cluster
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.restore import check_quotas, plan_restore
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.picture import Cluster
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.backup.backups import plan_backups
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.backup.restore import check_quotas, plan_restore
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, vm
 

@@ -11,7 +11,12 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import balance, balance_waves
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.balance import (
+    planner as balance,
+)
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.balance import (
+    waves as balance_waves,
+)
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import MEMBERS, OFFER, cluster, settings_of, steps_of, vm
 

@@ -9,8 +9,13 @@ import shlex
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import console, web_console
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._console_access import Route, access_to, ssh_arguments
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs import web_console
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.console import planner as console
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.console.access import (
+    Route,
+    access_to,
+    ssh_arguments,
+)
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, settings_of, steps_of, vm
 

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.fleet import plan_fleet
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.references import resolve
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.surge import is_temporary
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.picture import is_temporary
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision.fleet import plan_fleet
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision.references import resolve
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, vm
 

@@ -9,17 +9,20 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.monitoring.history import pack
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.drift_vms import plan_vms
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._drift.findings import (
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.drift.findings import (
     Difference,
     Expected,
     Reached,
     Unknown,
 )
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._drift.plans import findings_in
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._drift.refusals import without_failed, without_refused
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._drift.result import summarize
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._drift.text import lines
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.drift.plans import findings_in
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.drift.refusals import (
+    without_failed,
+    without_refused,
+)
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.drift.result import summarize
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.drift.text import lines
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.drift.vms import plan_vms
 
 from tests.unit.plugins.plugin_utils.cluster import pictures
 from tests.unit.plugins.plugin_utils.cluster.pictures import vm

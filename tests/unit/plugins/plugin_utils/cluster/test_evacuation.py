@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import evacuation, migration
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.maintenance import evacuation, migration
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, steps_of, vm
 
@@ -115,7 +115,7 @@ def test_standby_ends_before_the_vms_return():
         "end_standby:h1",
         "read_again",
     ]
-    assert "delete_state:h1" in steps_of(planned(INTERRUPTED, states=states, state="active", step={"name": "return"}))
+    assert "delete_state:h1" in steps_of(planned(INTERRUPTED, states=states, state="active", step={"is_second": True}))
 
 
 @pytest.mark.parametrize("returns", [True, False])

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.export import plan_exports
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.export import plan_exports
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, steps_of, vm
 

@@ -9,9 +9,9 @@ import json
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.fleet import check, plan_fleet
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.references import resolve
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.rollout import plan_rollout
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision.fleet import check, plan_fleet
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision.references import resolve
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision.rollout import plan_rollout
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import OFFER, cluster, settings_of, steps_of, vm
 

@@ -7,8 +7,11 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.ha import plan_configuration
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture import Cluster, Host
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.picture import Cluster, Host
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.ha import INSPECTION, plan_configuration
+
+from tests.unit.plugins.plugin_utils.cluster import pictures
+from tests.unit.plugins.plugin_utils.cluster.pictures import settings_of
 
 OLD, NEW = [3, 9], [3, 10]
 
@@ -19,7 +22,7 @@ def cluster(members, **schemas):
         inspected = {"config": "totem" * (name in members), "settings": {"remove": []}, "cluster_name": "kvm"}
         checked = {"schema": schema, "leader": 0, "needs_key": False, "needs_certificate": False}
         results = {"inspected": {"host": inspected}, "checked": {"host": checked}}
-        hosts[name] = Host(name, {"state": "present"}, results=results)
+        hosts[name] = Host(name, settings_of("ha_watchdog"), results=results)
     return Cluster(list(hosts), hosts)
 
 
@@ -39,3 +42,19 @@ def test_older_host_does_not_join(members):
 )
 def test_other_combinations_are_planned(members, first):
     assert list(plan_configuration(cluster(members, h1=first, h2=NEW)).parts) == ["h1", "h2"]
+
+
+@pytest.mark.parametrize(("is_lost", "steps"), [(False, ["inspect:h1,h2,h3"]), (True, ["end:h3", "inspect:h1,h2"])])
+def test_retired_host_leaves(is_lost, steps):
+    picture = pictures.cluster(
+        "ha_watchdog", dict.fromkeys(pictures.MEMBERS, ()), retired="h3", retired_is_lost=is_lost
+    )
+    plan = INSPECTION.plan(picture)
+    assert (pictures.steps_of(plan), plan.parts["h1"]["leaving"]) == (steps, ["h3"])
+
+
+def test_retire_leaves_other_clusters_alone():
+    assert [INSPECTION.is_enabled(settings_of("ha_watchdog", retired=name)) for name in ("h3", "other")] == [
+        True,
+        False,
+    ]

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.facts.picture import parse_votes
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import ha, onboarding
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs import ha, onboarding
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import MEMBERS, cluster, steps_of
 

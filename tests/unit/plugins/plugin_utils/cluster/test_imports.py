@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.imports import plan_import
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.imports import plan_import
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, vm
 
@@ -49,4 +49,4 @@ def test_identity_is_unique_on_all_hosts(other, message):
 @pytest.mark.parametrize("changed", [True, False])
 def test_quotas_only_apply_to_a_new_import(changed):
     found = plan(preview={**PREVIEW, "changed": changed}, quotas=[{"project": "shop", "vcpus": 1}])
-    assert {part["quotas"] for part in found.parts.values()} == {changed}
+    assert bool(found.joint) == changed

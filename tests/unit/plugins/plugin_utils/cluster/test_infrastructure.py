@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import networks, storage, templates
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs import networks, storage
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.templates import planner as templates
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, settings_of, steps_of
 

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.fleet import plan_fleet
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.references import resolve
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision.fleet import plan_fleet
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision.references import resolve
 
 from tests.unit.plugins.plugin_utils.cluster.test_fleet import RESTARTS, fleet, placement, purged, rollout
 

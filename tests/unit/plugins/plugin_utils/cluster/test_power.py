@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.power import plan_power
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.power import plan_power
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, vm
 

@@ -11,17 +11,13 @@ from pathlib import Path
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._ha.cluster import power_record
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import (
-    cpus,
-    evacuation,
-    fleet,
-    power,
-    power_saving,
-    recover,
-    waking,
-)
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture import Host, Power
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.survey import Survey
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import cpus, waking
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.picture import Host, Power
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.survey import Survey
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs import power, recover
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.balance import power_saving
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.maintenance import evacuation
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision import fleet
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import MEMBERS, OFFER, cluster, steps_of, vm
 

@@ -6,9 +6,9 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.fleet import check, plan_fleet
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.plan import Report
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.quotas import check_again, check_plans
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.plan import Report
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision.fleet import check, plan_fleet
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import MEMBERS, cluster, settings_of, steps_of, vm
 
@@ -119,7 +119,7 @@ def test_second_count(vcpus, grown, warnings):
 @pytest.mark.parametrize(("quotas", "step"), [([], "converge"), (QUOTAS, "rollout")])
 def test_hosts_plan_once(quotas, step):
     plan = plan_fleet(cluster("vm_fleet", dict.fromkeys(MEMBERS, ()), quotas=quotas))
-    assert (steps_of(plan), plan.parts["h1"]["quotas"]) == ([step], bool(quotas))
+    assert (steps_of(plan), bool(plan.joint)) == ([step], bool(quotas))
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import onboarding
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs import onboarding
 
 from tests.unit.plugins.plugin_utils.cluster.test_hosts import hosts
 

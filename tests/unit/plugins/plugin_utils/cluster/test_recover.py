@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture import Cluster, Host
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.recover import plan_records, plan_recover
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.picture import Cluster, Host
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.recover import plan_records, plan_recover
 
 MAINTENANCE = {"maintenance": {"state": "maintenance"}}
 
@@ -135,5 +135,5 @@ def test_discard(h3, host):
 def test_records_in_provision(h3, check_mode, has_step, restored):
     hosts = {"h1": Host("h1", facts={"state": has("b", "b")}), "h3": Host("h3", facts={"state": h3})}
     steps, vms = plan_records(Cluster(list(hosts), hosts, check_mode=check_mode))
-    assert steps == [{"name": "records", "hosts": ["h3"]}] * has_step
+    assert [(step["name"], step["hosts"]) for step in steps] == [("records", ["h3"])] * has_step
     assert ([entry["name"] for entry in vms["h3"]], vms["h1"]) == (restored, [])

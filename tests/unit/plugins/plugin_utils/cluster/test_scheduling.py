@@ -10,8 +10,8 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import scheduling
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.fleet import plan_fleet
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.migration import plan_migration
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.maintenance.migration import plan_migration
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision.fleet import plan_fleet
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import MEMBERS, OFFER, cluster, settings_of, vm
 from tools.link import ROOT

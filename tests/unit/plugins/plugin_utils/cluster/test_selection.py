@@ -7,17 +7,26 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.guests import plan_wait
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.power import plan_power
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.selection import Selector, selection_of
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.snapshots import plan_snapshots
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.selection import Selector
+from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.backup.policy import policies_of, read_policies
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.scheduling import (
+    host_entries,
+    options_of,
+    vm_entries,
+)
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.selection import selection_of
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.backup.timers import plan_timers
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.power import plan_power
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.snapshots import plan_snapshots
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.wait import plan_wait
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._placement.requests import assign
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import cluster, steps_of, vm
 
 VMS = {
     "h1": [vm("web01", tags=["web", "tier-1"], fleet="shop"), vm("db", tags=["sql"], project="x")],
     "h2": [vm("web02", "stopped", tags=["web"], fleet="shop"), vm("db2", tags=["db"]), vm("a,b", tags=["solo"])],
-    "h3": [vm("own", tags=["own"], template="tiny:2")],
+    "h3": [vm("own", tags=["own"], template="tiny:2", owner="ann")],
 }
 SELECTOR = Selector([(host, found) for host, vms in VMS.items() for found in vms], [*VMS, "h-4"])
 
@@ -33,6 +42,7 @@ SELECTOR = Selector([(host, found) for host, vms in VMS.items() for found in vms
         ("fleet_shop", "web01 web02"),
         ("project_x", "db"),
         ("template_tiny", "own"),
+        ("owner_ann", "own"),
         ("on_h1", "web01 db"),
         ("h1", "web01 db"),
         ("on_h_4", ""),
@@ -65,6 +75,47 @@ def test_words(value, expected):
 def test_refused_words(value, message):
     with pytest.raises(ValidationError, match=message):
         SELECTOR.select(value)
+
+
+WORDS = [
+    "web01",
+    "vm_db",
+    "web*",
+    "web",
+    "tag_web",
+    "tag_tier_1",
+    "fleet_shop",
+    "project_x",
+    "template_tiny",
+    "owner_ann",
+]
+
+
+@pytest.mark.parametrize("word", [*WORDS, "all", "on_h1", "h1"])
+def test_a_backup_policy_selects_the_same_vms(word):
+    policies = read_policies([{"name": "p", "select": word}], "/t")
+    assert [[located for located in SELECTOR.vms if policies_of(policies, *located)]] == SELECTOR.select(word)
+
+
+@pytest.mark.parametrize("word", [*WORDS, "all"])
+def test_a_rule_selects_the_same_vms(word):
+    """All VMs of this rule break it."""
+    rule = {"type": "not_on_hosts", "vms": [word], "hosts": ["h*"], "hard": False}
+    picture = cluster("vm_fleet", VMS, affinity=[rule])
+    options = options_of(picture, host_entries(picture), vm_entries(picture))
+    (broken,) = assign(options, [], [])["broken_rules"]
+    assert sorted(broken["vms"]) == sorted(found["name"] for _host, found in SELECTOR.select(word)[0])
+
+
+def test_a_tag_without_its_prefix_takes_no_vm_from_another_policy():
+    """The policy for the VM db would prune the backups of db2."""
+    policies = read_policies([{"name": "few", "select": "db"}, {"name": "many", "select": "db*"}], "/t")
+    found = {vm["name"]: [policy["name"] for policy in policies_of(policies, host, vm)] for host, vm in SELECTOR.vms}
+    assert (found["db"], found["db2"]) == (["few"], ["many"])
+    facts = {host: {"policies": policies} for host in VMS}
+    assert plan_timers(cluster("backup", VMS, facts=facts)).notes == [
+        "Backup policy 'few': a later policy takes VMs of 'db'; to prevent this, write tag_db."
+    ]
 
 
 def test_error_names_the_hosts_that_were_not_read():

@@ -5,10 +5,10 @@
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils import _selftest_report
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.selftest import plan_selftest
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.selftest.planner import plan_selftest
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import MEMBERS, cluster
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.selftest import report as table
 
 CLOSED = {"maintenance": {"state": "maintenance"}}
 
@@ -67,9 +67,9 @@ def test_tasks_that_have_failed_as_a_whole_are_in_the_table():
     }
     facts = {"h1": {"interfaces": {"networks": [{"name": "storage"}, {"name": "vms"}]}}, "h3": {"error": "No route."}}
 
-    report = _selftest_report.document([picture({"h2": CLOSED}, facts, results)], {})
+    report = table.document([picture({"h2": CLOSED}, facts, results)], {})
 
-    lines = [" ".join(line.split()) for line in _selftest_report.lines(report)]
+    lines = [" ".join(line.split()) for line in table.lines(report)]
     assert (report["failures"], lines[:6]) == (
         4,
         [

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.spread import spread
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.provision.spread import spread
 from hypothesis import given, settings
 from hypothesis import strategies as st
 

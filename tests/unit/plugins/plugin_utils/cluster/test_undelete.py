@@ -9,7 +9,7 @@ import re
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.undelete import choose_entries
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.undelete import choose_entries
 
 
 def entry(number, name, host="h1", **more):

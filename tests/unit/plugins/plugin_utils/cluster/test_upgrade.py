@@ -9,7 +9,8 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster import evacuation, rehearsal, upgrade
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs import upgrade
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.maintenance import evacuation, rehearsal
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import MEMBERS, cluster, steps_of, vm
 from tests.unit.plugins.plugin_utils.cluster.test_evacuation import CLOSED, INTERRUPTED, planned, routes

@@ -18,7 +18,7 @@ from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors imp
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.hypervisor import Hypervisor
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.libs import MissingLibrary
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory import guests
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._worker_processes import run_all
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.worker_processes import run_all
 
 from tests.unit.plugins.module_utils.vm.fake_context import journal_xml
 from tests.unit.plugins.plugin_utils.patience import advance_clock_per_result

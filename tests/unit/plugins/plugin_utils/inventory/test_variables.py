@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.naming import Guest
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._inventory.variables import group_names, host_variables
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declarations import misspelled_variables
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables.declarations import misspelled_variables
 
 FACTS: dict[str, Any] = {
     "name": "web01",

@@ -9,12 +9,12 @@ import random
 
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.monitoring.database import METRICS
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.monitoring.history import pack
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture import Cluster, Host
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._play.declarations import inventory_options
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.build import build_report
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.history import periods
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.options import read_options
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.site import site_of
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.picture import Cluster, Host
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.build import build_report
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.history import periods
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.options import read_options
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.site import site_of
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._variables.declarations import inventory_options
 
 from tests.unit.plugins.plugin_utils.report.synthetic import GIB, NOW
 

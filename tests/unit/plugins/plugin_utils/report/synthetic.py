@@ -11,9 +11,9 @@ import random
 import struct
 import zlib
 
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.findings import finding
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.kinds import KINDS, SEVERITIES
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.model import VERSION
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.findings import finding
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.kinds import KINDS, SEVERITIES
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.model import VERSION
 
 NOW, GIB, DAY = 1798344900, 2**30, 86400
 HOSTILE = ("<script>alert(1)</script>", "=cmd()", "{{ 7*7 }}", "\x1b[2J\x1b]0;title\x07", '"><img src=x onerror=f()>')

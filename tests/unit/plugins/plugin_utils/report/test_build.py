@@ -9,12 +9,12 @@ import json
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture import Host, Power
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report import model
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.options import read_options
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.questions import questions
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.site import site_of
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.text import lines_of
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.picture import Host, Power
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report import model
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.options import read_options
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.questions import questions
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.site import site_of
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.text import lines_of
 
 from tests.unit.plugins.plugin_utils.report.answers import (
     DEAD,

@@ -14,12 +14,12 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.csv_tables import csv_tables
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.files import earlier_vms, write_files
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.kinds import KINDS
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.options import FORMATS, read_options
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.text import lines_of
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.thumbnails import thumbnails
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.csv_tables import csv_tables
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.files import earlier_vms, write_files
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.kinds import KINDS
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.options import FORMATS, read_options
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.text import lines_of
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.thumbnails import thumbnails
 from PIL import Image
 
 from tests.unit.plugins.plugin_utils.report.answers import settings

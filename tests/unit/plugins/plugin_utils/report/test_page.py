@@ -15,9 +15,9 @@ from pathlib import Path
 
 import lxml.html
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.page import document, render
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.page.catalogs import catalogs
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._report.page.network import diagrams
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.page import document, render
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.page.catalogs import catalogs
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.report.page.network import diagrams
 
 from tests.unit.plugins.plugin_utils.report.synthetic import synthetic_report
 

@@ -8,16 +8,16 @@ from __future__ import annotations
 from collections import defaultdict
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.picture import Cluster, Host
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._self_service.orders import order_for
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._self_service.quota import check_quotas
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._self_service.request import Refusal, Request
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._self_service.setup import (
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.picture import Cluster, Host
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.self_service.orders import order_for
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.self_service.quota import check_quotas
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.self_service.request import Refusal, Request
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.self_service.setup import (
     awx_access,
     awx_teams,
     sudo_users,
 )
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._self_service.view import View
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.self_service.view import View
 
 from tests.integration.support.job_templates import JOB_TEMPLATES
 

@@ -12,13 +12,13 @@ import sys
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._host.self_service import lease
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._self_service.request import (
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.self_service.request import (
     ACTIONS,
     Refusal,
     fields_of,
     read_request,
 )
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._self_service.sender import sender_of
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.self_service.sender import sender_of
 
 from tests.integration.support.job_templates import JOB_TEMPLATES
 

@@ -1,0 +1,67 @@
+# Copyright: (c) 2026, KVM Ops
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Role backup: all hosts check the policies, and those with differences install their timers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from ....module_utils._core.errors import ValidationError
+from ....module_utils._core.facts import Facts
+from ....module_utils._core.selection import BARE
+from ....module_utils._vm.backup.policy import inventory_policies, policies_of
+from ..._cluster.selection import play_selector
+from ..._engine.picture import Cluster
+from ..._engine.plan import Plan, Reader, Step, changed_hosts, check_previews, read_state
+from ..._engine.planner import Planner, in_any_batches
+
+_MODULE = "_backup_timers"
+
+
+def _policies(settings: Facts) -> list[dict[str, Any]]:
+    return inventory_policies(settings["policies"], settings["default_target"], settings["storage_pools"])
+
+
+def check(settings: Facts) -> Iterator[str]:
+    """Yield the problems of the variables."""
+    try:
+        _policies(settings)
+    except ValidationError as error:
+        yield str(error)
+
+
+def read(host: Reader) -> dict[str, Any]:
+    """Return the changes that a host needs, and its VMs."""
+    policies = _policies(host.settings)
+    preview = host.preview(_MODULE, name=host.name, policies=policies)
+    return {_MODULE: preview, "policies": policies, **(read_state(host) if policies else {})}
+
+
+def plan_timers(cluster: Cluster) -> Plan:
+    """Return the step of the hosts. Raise ValidationError if a host has refused a policy."""
+    check_previews(cluster, _MODULE)
+    parts = {name: {"policies": host.facts["policies"]} for name, host in cluster.hosts.items()}
+    notes = dict.fromkeys(_notes(cluster))
+    return Plan([Step("roles/backup/tasks/timers.yml", changed_hosts(cluster, _MODULE))], parts, sorted(notes))
+
+
+def _notes(cluster: Cluster) -> Iterator[str]:
+    """Yield a note for each word that selects nothing, or that loses a VM to a later policy."""
+    selector = play_selector(cluster)
+    lists = {id(host.settings["policies"]): host.facts["policies"] for host in cluster.hosts.values()}
+    for policies in lists.values():
+        for number, policy in enumerate(policies):
+            for word in policy["select"]:
+                meanings = selector.meanings(word)
+                label = f"Backup policy '{policy['name']}'"
+                if word != "all" and not any(meanings.values()):
+                    yield f"{label}: '{word}' selects no VM yet."
+                for kind in meanings.keys() & BARE:
+                    vms = [selector.vms[index] for index in meanings[kind]]
+                    if any(policy not in policies_of(policies[number:], host, vm) for host, vm in vms):
+                        yield f"{label}: a later policy takes VMs of '{word}'; to prevent this, write {kind}_{word}."
+
+
+TIMERS = Planner(read, plan_timers, "backup", check=check, is_joint=in_any_batches)
