@@ -70,6 +70,42 @@ plugin_routing:
       action_plugin: kvmops.datacenter.kvm_host_info
     kvm_volume_info:
       action_plugin: kvmops.datacenter.kvm_host_info
+    kvm_export:
+      action_plugin: kvmops.datacenter.kvm_backup
+    kvm_import:
+      action_plugin: kvmops.datacenter.kvm_backup
+    _access:
+      action_plugin: kvmops.datacenter.kvm_host
+    _backup_timers:
+      action_plugin: kvmops.datacenter.kvm_host
+    _balloon:
+      action_plugin: kvmops.datacenter.kvm_host
+    _host_update:
+      action_plugin: kvmops.datacenter.kvm_host
+    _monitoring:
+      action_plugin: kvmops.datacenter.kvm_host
+    _recover:
+      action_plugin: kvmops.datacenter.kvm_host
+    _web_console:
+      action_plugin: kvmops.datacenter.kvm_host
+    kvm_guest:
+      action_plugin: kvmops.datacenter.kvm_host
+    kvm_ha_host:
+      action_plugin: kvmops.datacenter.kvm_host
+    kvm_host_trust:
+      action_plugin: kvmops.datacenter.kvm_host
+    kvm_network:
+      action_plugin: kvmops.datacenter.kvm_host
+    kvm_pool:
+      action_plugin: kvmops.datacenter.kvm_host
+    kvm_security_group:
+      action_plugin: kvmops.datacenter.kvm_host
+    kvm_snapshot:
+      action_plugin: kvmops.datacenter.kvm_host
+    kvm_trash:
+      action_plugin: kvmops.datacenter.kvm_host
+    kvm_fleet:
+      action_plugin: kvmops.datacenter.kvm_vm
   filter:
     from_catalogue:
       redirect: kvmops.datacenter.resolve_images

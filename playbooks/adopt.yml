@@ -11,21 +11,10 @@
       run_once: true
       tags: [always]
 
-    - name: Read the hosts
-      kvmops.datacenter._read:
-        planner: _jobs/adopt/planner.py:ADOPT
-      register: __kvm_read
-
     - name: Plan the files
-      kvmops.datacenter._plan:
-        planner: _jobs/adopt/planner.py:ADOPT
-      run_once: true
-      register: __kvm_plan
-
-    - name: Apply the plan
-      ansible.builtin.import_tasks: tasks/steps.yml
+      ansible.builtin.import_tasks: tasks/plan_and_apply.yml
       vars:
-        __kvm_steps: "{{ __kvm_plan.steps[inventory_hostname] }}"
+        __kvm_planner: _jobs/adopt/planner.py:ADOPT
 
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

@@ -17,7 +17,6 @@
     - name: Manage the VMs of the pools
       ansible.builtin.import_role:
         name: kvmops.datacenter.vm_fleet
-        # The planner checks the variables, once for all hosts.
         rolespec_validate: false
       vars:
         vm_fleet_vms: []

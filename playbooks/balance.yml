@@ -14,12 +14,13 @@
       tags: [always]
 
     - name: Switch hosts on if room is short
-      ansible.builtin.import_tasks: tasks/power/before_moves.yml
+      ansible.builtin.import_tasks: tasks/plan_and_apply.yml
+      vars:
+        __kvm_planner: _jobs/balance/power_saving.py:SWITCH_ON
 
     - name: Move VMs, and adjust their balloons
       ansible.builtin.import_role:
         name: kvmops.datacenter.cluster_balance
-        # The planner checks the variables, once for all hosts.
         rolespec_validate: false
 
     - name: Switch empty hosts off

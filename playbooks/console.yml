@@ -9,18 +9,7 @@
       run_once: true
       tags: [always]
 
-    - name: Read the hosts
-      kvmops.datacenter._read:
-        planner: _jobs/console/planner.py:CONSOLE
-      register: __kvm_read
-
     - name: Select the VMs
-      kvmops.datacenter._plan:
-        planner: _jobs/console/planner.py:CONSOLE
-      run_once: true
-      register: __kvm_plan
-
-    - name: Apply the plan
-      ansible.builtin.import_tasks: tasks/steps.yml
+      ansible.builtin.import_tasks: tasks/plan_and_apply.yml
       vars:
-        __kvm_steps: "{{ __kvm_plan.steps[inventory_hostname] }}"
+        __kvm_planner: _jobs/console/planner.py:CONSOLE

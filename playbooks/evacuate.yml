@@ -15,7 +15,6 @@
     - name: Evacuate the host, or return it to service
       ansible.builtin.import_role:
         name: kvmops.datacenter.host_maintenance
-        # The planner checks the variables, once for all hosts.
         rolespec_validate: false
 
     - name: Summary

@@ -11,21 +11,10 @@
       run_once: true
       tags: [always]
 
-    - name: Read the hosts and the source
-      kvmops.datacenter._read:
-        planner: _jobs/imports.py:IMPORT
-      register: __kvm_read
-
     - name: Compare the source with the VMs of all hosts
-      kvmops.datacenter._plan:
-        planner: _jobs/imports.py:IMPORT
-      run_once: true
-      register: __kvm_plan
-
-    - name: Apply the plan
-      ansible.builtin.import_tasks: tasks/steps.yml
+      ansible.builtin.import_tasks: tasks/plan_and_apply.yml
       vars:
-        __kvm_steps: "{{ __kvm_plan.steps[inventory_hostname] }}"
+        __kvm_planner: _jobs/imports.py:IMPORT
 
     - name: Update the rights of users
       ansible.builtin.import_tasks: tasks/access.yml

@@ -16,7 +16,6 @@
       ansible.builtin.import_role:
         name: kvmops.datacenter.host_maintenance
         tasks_from: migrate
-        # The planner checks the variables, once for all hosts.
         rolespec_validate: false
 
     - name: Summary

@@ -12,7 +12,9 @@
       tags: [always]
 
     - name: Plan the order of VMs and hosts
-      ansible.builtin.import_tasks: tasks/power/main.yml
+      ansible.builtin.import_tasks: tasks/plan_and_apply.yml
+      vars:
+        __kvm_planner: _jobs/power.py:POWER
 
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml

@@ -9,21 +9,10 @@
       run_once: true
       tags: [always]
 
-    - name: Read the hosts
-      kvmops.datacenter._read:
-        planner: _jobs/selftest/planner.py:SELFTEST
-      register: __kvm_read
-
     - name: Choose the checks
-      kvmops.datacenter._plan:
-        planner: _jobs/selftest/planner.py:SELFTEST
-      run_once: true
-      register: __kvm_plan
-
-    - name: Apply the plan
-      ansible.builtin.import_tasks: tasks/steps.yml
+      ansible.builtin.import_tasks: tasks/plan_and_apply.yml
       vars:
-        __kvm_steps: "{{ __kvm_plan.steps[inventory_hostname] }}"
+        __kvm_planner: _jobs/selftest/planner.py:SELFTEST
 
     - name: Report the results
       when: not ansible_check_mode

@@ -15,7 +15,6 @@
     - name: Update the hosts
       ansible.builtin.import_role:
         name: kvmops.datacenter.cluster_upgrade
-        # The planner checks the variables, once for all hosts.
         rolespec_validate: false
 
     - name: Summary

@@ -122,7 +122,7 @@ def fragment_problems(root: Path) -> Iterator[str]:
     """Yield modules that do not use the shared documentation fragments."""
     for name, file in modules(root).items():
         documentation = yaml.safe_load(constant(text_of(file), "DOCUMENTATION") or "{}")
-        required = {f"{FRAGMENT}.{part}" for part in ("actiongroup", "connection", attributes_of(name))}
+        required = {f"{FRAGMENT}.{part}" for part in ("connection", attributes_of(name))}
         missing = sorted(required - set(documentation.get("extends_documentation_fragment", [])))
         yield from (f"{name}: the documentation must extend {fragment}" for fragment in missing)
 

@@ -56,34 +56,16 @@ def module(name: str) -> Any:
     return importlib.import_module(f"{PLUGINS}.{name}")
 
 
-def entry_options() -> dict[str, Any]:
-    """Return the options of the entries of inventories, without the defaults of a template."""
-    found = {}
-    for entry_type, source in module("plugin_utils._variables.entries").GENERATED.items():
-        path, _colon, name = source.partition(":")
-        options = getattr(module(f"module_utils.{path}"), name)
-        options = options() if callable(options) else options
-        found[entry_type] = {key: entry for key, entry in options.items() if key != "defaults" and key[0] != "_"}
-    return found
-
-
 def generate() -> dict[Path, str]:
     """Return the expected content of each generated file."""
     sys.path.insert(0, str(link_collection()))
     vm = format_json(module("module_utils._vm.options.option_schema").index())
-    entries = format_json(entry_options())
     return {
         ROOT / "plugins/module_utils/_domain/argument_spec_data.py": TEXT.format(
             title="Argument spec and device classes of VMs.",
             source="_vm/options/option_schema.py",
             name="INDEX",
             data=vm,
-        ),
-        ROOT / "plugins/plugin_utils/_variables/entry_options.py": TEXT.format(
-            title="Options of the networks, storage pools, and templates of an inventory.",
-            source="the argument specs of the modules",
-            name="OPTIONS",
-            data=entries,
         ),
         **dict(variables.generate(module("plugin_utils._variables.declarations"))),
     }

@@ -112,8 +112,10 @@ class ActionModule(ActionBase):
         """Run a module, by default in check mode, with its action plugin."""
         task, loader = self._task.copy(), self._shared_loader_obj.action_loader
         task.action, task.args, task.check_mode, task.diff = name, arguments, check_mode, False
+        routed = self._shared_loader_obj.module_loader.find_plugin_with_context(name).action_plugin
+        own = name if loader.has_plugin(name) else "ansible.builtin.normal"
         action = loader.get(
-            name if loader.has_plugin(name) else "ansible.builtin.normal",
+            routed or own,
             task=task,
             connection=self._connection,
             play_context=self._play_context,

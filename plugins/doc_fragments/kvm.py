@@ -23,6 +23,11 @@ requirements:
   - libvirt 9.0 or newer
 notes:
   - The module connects to libvirt on the host it runs on, once per task. The control node needs no additional packages.
+attributes:
+  action_group:
+    description: Use C(group/kvmops.datacenter.kvm) in C(module_defaults) to set defaults for all modules of the group.
+    support: full
+    membership: [kvmops.datacenter.kvm]
 """
 
     ATTRIBUTES = r"""
@@ -54,14 +59,6 @@ attributes:
     description: Operating systems on which the module can run.
     support: full
     platforms: linux
-"""
-
-    ACTIONGROUP = r"""
-attributes:
-  action_group:
-    description: Use C(group/kvmops.datacenter.kvm) in C(module_defaults) to set defaults for all modules of the group.
-    support: full
-    membership: [kvmops.datacenter.kvm]
 """
 
     PROGRESS = r"""

@@ -155,7 +155,6 @@ options:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
   - kvmops.datacenter.kvm.progress
   - kvmops.datacenter.deletion.hosts
 requirements:

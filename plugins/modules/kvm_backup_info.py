@@ -35,7 +35,6 @@ options:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.info_attributes
-  - kvmops.datacenter.kvm.actiongroup
   - kvmops.datacenter.kvm.query
 seealso:
   - module: kvmops.datacenter.kvm_backup

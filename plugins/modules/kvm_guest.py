@@ -108,7 +108,6 @@ options:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 requirements:
   - qemu-guest-agent in the guest
   - systemd on the host, for O(fsfreeze=frozen)

@@ -24,7 +24,6 @@ options:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
   - kvmops.datacenter.ha
 seealso:
   - module: kvmops.datacenter.kvm_ha_info

@@ -17,7 +17,6 @@ description:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.info_attributes
-  - kvmops.datacenter.kvm.actiongroup
 seealso:
   - module: kvmops.datacenter.kvm_ha
 """

@@ -19,7 +19,6 @@ description:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
   - kvmops.datacenter.kernel
 options:
   profile:

@@ -26,7 +26,6 @@ description:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 options:
   networks:
     description: Logical networks. An entry replaces the earlier entry with the same name.

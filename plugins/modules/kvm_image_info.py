@@ -39,7 +39,6 @@ options:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.info_attributes
-  - kvmops.datacenter.kvm.actiongroup
   - kvmops.datacenter.kvm.query
 seealso:
   - module: kvmops.datacenter.kvm_template

@@ -105,7 +105,6 @@ extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.progress
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 seealso:
   - module: kvmops.datacenter.kvm_vm
   - module: kvmops.datacenter.kvm_template

@@ -22,7 +22,6 @@ description:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.info_attributes
-  - kvmops.datacenter.kvm.actiongroup
   - kvmops.datacenter.kvm.query
 requirements:
   - python3-gi, gir1.2-libosinfo-1.0 and osinfo-db on the host, to identify operating systems

@@ -192,7 +192,6 @@ extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.progress
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 requirements:
   - qemu-img on the host, to move linked clones of stopped VMs without flattening them
 seealso:

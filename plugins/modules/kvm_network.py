@@ -21,7 +21,6 @@ extends_documentation_fragment:
   - kvmops.datacenter.lists.networks
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 options:
   name:
     description: Name of the network.

@@ -20,7 +20,6 @@ extends_documentation_fragment:
   - kvmops.datacenter.lists.pools
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 options:
   _records:
     description: Internal. The role C(storage) sets it to keep the records for the playbook C(recover) in a shared pool.

@@ -20,7 +20,6 @@ description:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 attributes:
   check_mode:
     description: Can run in check mode. Without probe volumes, the content of writable pools is not compared.

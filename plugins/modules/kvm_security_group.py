@@ -26,7 +26,6 @@ extends_documentation_fragment:
   - kvmops.datacenter.lists.security_groups
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 options:
   name:
     description: Name of the group, with up to 40 letters, digits, hyphens, and underscores.

@@ -97,7 +97,6 @@ extends_documentation_fragment:
   - kvmops.datacenter.deletion.trash
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 requirements:
   - qemu-img on the host
   - systemd on the host, for O(quiesce)

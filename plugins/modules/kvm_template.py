@@ -24,7 +24,6 @@ extends_documentation_fragment:
   - kvmops.datacenter.lists.templates
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
   - kvmops.datacenter.deletion
   - kvmops.datacenter.vm.template
 attributes:

@@ -18,7 +18,6 @@ description:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.info_attributes
-  - kvmops.datacenter.kvm.actiongroup
   - kvmops.datacenter.kvm.query
 options:
   names:

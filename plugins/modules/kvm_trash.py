@@ -73,7 +73,6 @@ options:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 seealso:
   - module: kvmops.datacenter.kvm_vm
   - module: kvmops.datacenter.kvm_volume

@@ -41,7 +41,6 @@ extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.progress
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 seealso:
   - module: kvmops.datacenter.kvm_fleet
   - module: kvmops.datacenter.kvm_template

@@ -51,7 +51,6 @@ options:
 extends_documentation_fragment:
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.info_attributes
-  - kvmops.datacenter.kvm.actiongroup
   - kvmops.datacenter.kvm.query
   - kvmops.datacenter.statistics
 seealso:

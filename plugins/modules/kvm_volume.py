@@ -25,7 +25,6 @@ extends_documentation_fragment:
   - kvmops.datacenter.deletion
   - kvmops.datacenter.kvm.connection
   - kvmops.datacenter.kvm.attributes
-  - kvmops.datacenter.kvm.actiongroup
 attributes:
   async:
     description: Supports the keyword C(async).

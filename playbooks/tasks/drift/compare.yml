@@ -14,8 +14,8 @@
     template_library_only: []
     vm_fleet_batch_size: "0"
     __kvm_drift_own_parts:
-      - { name: VMs, file: own_part.yml, planner: "_jobs/drift/vms.py:VMS" }
-      - { name: networks and pools, file: own_part.yml, planner: "_jobs/drift/unlisted.py:UNLISTED_OBJECTS" }
+      - { name: VMs, file: ../plan_and_apply.yml, planner: "_jobs/drift/vms.py:VMS" }
+      - { name: networks and pools, file: ../plan_and_apply.yml, planner: "_jobs/drift/unlisted.py:UNLISTED_OBJECTS" }
   block:
     - name: Begin the comparison
       kvmops.datacenter._drift:

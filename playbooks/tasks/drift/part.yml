@@ -3,6 +3,8 @@
   block:
     - name: Include the part
       ansible.builtin.include_tasks: "{{ __kvm_drift_part.file | default('../site/' ~ __kvm_drift_part ~ '.yml') }}"
+      vars:
+        __kvm_planner: "{{ __kvm_drift_part.planner }}"
   rescue:
     - name: Record that the part was not compared
       kvmops.datacenter._drift:

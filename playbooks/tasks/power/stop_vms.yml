@@ -2,7 +2,6 @@
 - name: Stop the VMs
   ansible.builtin.include_role:
     name: kvmops.datacenter.vm_fleet
-    # The planner checks the variables, once for all hosts.
     rolespec_validate: false
   # The role has its own __kvm_step.
   loop: ["{{ __kvm_step }}"]

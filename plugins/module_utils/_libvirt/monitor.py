@@ -9,7 +9,9 @@ import json
 from typing import Any
 
 from .._core.errors import KvmError
-from .._core.libs import libvirt_qemu
+from .._core.libs import libvirt, libvirt_qemu
+
+PAUSED_SINCE_SAVE = "has been paused since its memory was saved, and QEMU cannot read it again; resume the VM first"
 
 
 def monitor(domain: Any, command: str, **arguments: Any) -> Any:
@@ -19,3 +21,12 @@ def monitor(domain: Any, command: str, **arguments: Any) -> Any:
     if "error" in answer:
         raise KvmError(f"VM '{domain.name()}': QEMU rejected {command} ({answer['error']['desc']}).")
     return answer["return"]
+
+
+def has_inactive_images(domain: Any) -> bool:
+    """Return whether QEMU has sent or saved the memory of a paused VM. libvirt does not record this state.
+
+    Until the VM is resumed, QEMU neither writes to its images nor sends its memory again.
+    """
+    is_paused = domain.state()[0] == libvirt.VIR_DOMAIN_PAUSED
+    return is_paused and monitor(domain, "query-status")["status"] == "postmigrate"

@@ -44,7 +44,7 @@ def plan_power(cluster: Cluster) -> Plan:
             refuse([f"{name} is not part of this run; run the play without --limit."])
     # A word can name a VM of a host that is still off.
     plan = Plan() if set(wanted) & set(down) else _plan_running_hosts(on)
-    return waking.with_wake(on, wanted, plan, Step("playbooks/tasks/power/main.yml", name="plan again"))
+    return waking.with_wake(on, wanted, plan, Step("playbooks/tasks/plan_and_apply.yml", name="plan again"))
 
 
 def _recordable(cluster: Cluster, hosts: list[str]) -> list[str]:

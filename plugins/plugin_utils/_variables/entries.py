@@ -14,25 +14,41 @@ from typing import Any, Callable
 from ...module_utils._core.arguments import argument_errors
 from ...module_utils._core.as_typed import as_typed
 from ...module_utils._core.errors import ValidationError
-from ...module_utils._domain.argument_spec import member_arguments, template_arguments
-from .entry_options import OPTIONS
+from ...module_utils._domain.argument_spec import member_arguments
 
 Options = Mapping[str, Any]
 
-# The declarations in module_utils from which `python -m tools.index` generates `OPTIONS`.
-GENERATED = {
-    "network": "_network.virtual.spec:network_options",
-    "cluster_network": "_network.host.spec:NETWORK_OPTIONS",
-    "uplink": "_network.host.spec:UPLINK_OPTIONS",
-    "pool": "_storage.pool.spec:pool_options",
-    "security_group": "_network.security_group.spec:security_group_options",
-    "template": "_template.spec:template_options",
-}
+
+# Each task compiles what it imports, so these functions import only the options that it needs.
+def _network_options() -> Options:
+    from ...module_utils._network.virtual.spec import network_options
+
+    return network_options()
+
+
+def _interface_options(is_uplink: bool) -> Options:
+    from ...module_utils._network.host.spec import NETWORK_OPTIONS, UPLINK_OPTIONS
+
+    return UPLINK_OPTIONS if is_uplink else NETWORK_OPTIONS
+
+
+def _group_options() -> Options:
+    from ...module_utils._network.security_group.spec import security_group_options
+
+    return security_group_options()
+
+
+def _pool_options() -> Options:
+    from ...module_utils._storage.pool.spec import pool_options
+
+    return pool_options()
 
 
 def template_options() -> dict[str, Any]:
     """Return the options of a template that an inventory can set."""
-    return {**OPTIONS["template"], "defaults": {"type": "dict", "options": template_arguments()}}
+    from ...module_utils._template import spec
+
+    return {name: option for name, option in spec.template_options().items() if not name.startswith("_")}
 
 
 # Options that only exist in inventories. The code that uses them validates their values.
@@ -48,14 +64,14 @@ VM_POOL_OPTIONS: Options = {
 
 # For each type of entry, its name in messages and its options.
 _ENTRY_TYPES: Mapping[str, tuple[str, Callable[[], Options]]] = {
-    "network": ("Network", lambda: OPTIONS["network"]),
-    "pool": ("Pool", lambda: {**OPTIONS["pool"], "shared": _ANY, "role": _ANY, "read_only": _ANY}),
-    "security_group": ("Security group", lambda: OPTIONS["security_group"]),
+    "network": ("Network", _network_options),
+    "pool": ("Pool", lambda: {**_pool_options(), "shared": _ANY, "role": _ANY, "read_only": _ANY}),
+    "security_group": ("Security group", _group_options),
     "template": ("Template", lambda: {**template_options(), "image": _ANY}),
     "vm": ("VM", lambda: {**member_arguments(), "host": _ANY}),
     "vm_pool": ("VM pool", lambda: {**member_arguments(), **VM_POOL_OPTIONS}),
-    "cluster_network": ("Network", lambda: OPTIONS["cluster_network"]),
-    "uplink": ("Uplink", lambda: OPTIONS["uplink"]),
+    "cluster_network": ("Network", lambda: _interface_options(is_uplink=False)),
+    "uplink": ("Uplink", lambda: _interface_options(is_uplink=True)),
 }
 ENTRY_TYPES = tuple(_ENTRY_TYPES)
 # The type of the entries in the variables of the roles.
@@ -107,6 +123,8 @@ def with_known_choices(entry_type: str, entries: Sequence[Any]) -> list[Any]:
 
 def read_entries(entry_type: str, entries: Any) -> Any:
     """Return entries as `as_typed` reads them. Raise ValidationError if one is invalid."""
+    if entries == []:
+        return entries
     label, options = _ENTRY_TYPES[entry_type]
     spec = options()
 

@@ -54,7 +54,8 @@ def test_each_name_is_a_planner(name):
 def test_each_task_names_a_planner():
     """The playbook drift has a table of them."""
     names = {arguments["planner"] for action in ("_read", "_plan") for arguments in arguments_of(action)}
-    assert names - NAMED == {"{{ __kvm_drift_part.planner }}"}
+    names |= {task["vars"]["__kvm_planner"] for task in TASKS if "__kvm_planner" in task.get("vars", {})}
+    assert names - NAMED == {"{{ __kvm_planner }}", "{{ __kvm_drift_part.planner }}"}
 
 
 def test_each_planner_is_named():

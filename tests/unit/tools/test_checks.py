@@ -13,7 +13,7 @@ from tools import check_repo, docs_check, pages
 from tools.link import NAMESPACE, link_collection
 
 HEADER = "\n".join(f"{line} 2026" if line.endswith(") ") else line for line in check_repo.HEADER)
-FRAGMENTS = "[kvmops.datacenter.kvm.actiongroup, kvmops.datacenter.kvm.attributes, kvmops.datacenter.kvm.connection]"
+FRAGMENTS = "[kvmops.datacenter.kvm.attributes, kvmops.datacenter.kvm.connection]"
 
 
 def write(file: Path, text: str = "") -> None:

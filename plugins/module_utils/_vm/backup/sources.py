@@ -24,6 +24,7 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._core.text import printable
 from ..._domain.devices.disk import Disk, seed_disk, source_of, target_of
+from ..._libvirt.monitor import has_inactive_images
 from ..._storage.blocks.bitmaps import Bitmaps, ClosedBitmaps, OpenBitmaps
 from ..._storage.blocks.layered_image import Layer, image_name, key_arguments, layer_of, passphrase_of, path_to
 from ..._storage.contents.image_links import backing_of
@@ -32,7 +33,6 @@ from ..._storage.usage.image_locks import is_open_elsewhere
 from ..._xml.xml import insert_after_siblings
 from ..clone.images import needs_qemu
 from ..current import journal
-from ..current.monitor import has_inactive_images
 from ..migration.state import VmOnHost, find_vm
 from ..snapshot.layers import layers_of
 from .libvirt_status import check_status

@@ -26,6 +26,7 @@ from ..._libvirt.domains import all_domain_xml
 from ..._libvirt.existence import is_missing
 from ..._libvirt.filters import BASE, GROUP, combination, filters_bridges, plan_filter, read_filter
 from ..._libvirt.maintenance import in_maintenance
+from ..._libvirt.monitor import has_inactive_images
 from ..._libvirt.pool_types import POOL_TYPES, PoolType
 from ..._network.virtual.ports import Port, read_port
 from ..._storage.contents.state import (
@@ -47,7 +48,6 @@ from ..._storage.usage.identity import Identities, is_shared_file, path_of
 from ..._storage.usage.in_use import Use, image_use
 from ..._storage.usage.kept_disks import kept_disks
 from ..._xml.xml import parse_xml, remove_element, to_xml
-from ..current.monitor import has_inactive_images
 from .cluster_cpu import cluster_cpu
 from .kept_volumes import Deletions
 from .template_health import check_template

@@ -155,8 +155,8 @@ def _check_interruption(state: VmState, plan: Plan, context: PlanContext) -> Non
     """Raise ValidationError if a running VM cannot be saved, or would not start again after a restart."""
     if not plan.changes or state.live is None:
         return
+    from ..._libvirt.monitor import PAUSED_SINCE_SAVE
     from ..changes import power
-    from ..current.monitor import PAUSED_SINCE_SAVE
 
     saves = any(isinstance(change, power.Save) for change in plan.changes)
     if saves and context.has_inactive_images(state.name):

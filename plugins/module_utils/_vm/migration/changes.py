@@ -23,6 +23,7 @@ from ..._core.progress import Report
 from ..._domain.metadata import read_metadata
 from ..._libvirt.backup_runs import interrupt_backup
 from ..._libvirt.filters import combination, groups_of, plan_filter
+from ..._libvirt.monitor import has_inactive_images
 from ..._storage.blocks.bitmaps import release_disks
 from ..._storage.gate.gate import ImageInUse, delete_volumes
 from ..._storage.usage.backing_chains import complete_chains
@@ -33,7 +34,6 @@ from ..changes.config import SetMetadata
 from ..changes.power import power_off
 from ..current import journal
 from ..current.migrated import record_migrated
-from ..current.monitor import has_inactive_images
 from ..current.state import config_of, require_domain
 from .copies import DiskPlan, is_incremental
 from .files import copy_state_files, has_custom_variables

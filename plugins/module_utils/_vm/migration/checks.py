@@ -26,11 +26,11 @@ from ..._libvirt.cpus import platform_of
 from ..._libvirt.existence import is_missing
 from ..._libvirt.filters import BASE, GROUP, content_of, groups_in, groups_of, read_filter
 from ..._libvirt.maintenance import HOOK, MAINTENANCE, parse_maintenance
+from ..._libvirt.monitor import PAUSED_SINCE_SAVE, has_inactive_images
 from ..._network.virtual.ports import read_port
 from ..._storage.contents.remote_files import read_file
 from ..._system.certificate import DIRECTORIES
 from ..._xml.xml import parse_xml
-from ..current.monitor import PAUSED_SINCE_SAVE, has_inactive_images
 from ..guest.host_networks import host_networks
 from .cpu import cpu_problem
 from .spec import SKIPPABLE, TUNNEL, MigrationSpec

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ..._libvirt.monitor import has_inactive_images
 from ..._storage.usage.in_use import ImageUse
-from ..current.monitor import has_inactive_images
 from .apparmor import can_allow_commit
 from .cleanup import Step, cleanup_steps
 from .layers import encryption_of

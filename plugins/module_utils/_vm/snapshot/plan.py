@@ -17,12 +17,12 @@ from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change, Plan
 from ..._domain.devices.disk import Disk, format_of, source_of, target_of, written_disks
 from ..._libvirt.backup_runs import foreign_checkpoints
+from ..._libvirt.monitor import PAUSED_SINCE_SAVE, has_inactive_images
 from ..._storage.contents.state import VolumeState
 from ..._storage.usage.backing_chains import complete_chains
 from ..._storage.usage.in_use import image_use
 from ..context.plan_context import PlanContext
 from ..current import journal
-from ..current.monitor import PAUSED_SINCE_SAVE, has_inactive_images
 from ..current.snapshots import MEMORY_SUFFIX, STATE_SUFFIX
 from ..current.state_files import has_state_files
 from ..devices.disks import volume_of
