@@ -39,7 +39,8 @@ class ModuleAction(ActionBase):
         return result
 
     def _short_name(self) -> str:
-        return str(self._task.resolved_action or self._task.action).rpartition(".")[2]
+        # With ansible-core 2.18, resolved_action is the action plugin, which several modules share.
+        return str(self._task.action).rpartition(".")[2]
 
     def _compare(self, module: str, task_vars: Any) -> Result:
         """Run the module in check mode for the playbook drift, and record the differences in its plan."""

@@ -11,6 +11,7 @@ from __future__ import annotations
 import json
 import re
 import subprocess
+import sys
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -49,6 +50,20 @@ def test_roles_accept_the_defaults_of_the_playbooks(tmp_path: Path) -> None:
     )
     assert process.returncode == 0, process.stdout + process.stderr
     assert re.findall(r"item=(\w+)", process.stdout) == ["onboarding", "ha", "vms"]
+
+
+def test_modules_that_share_an_action_plugin_keep_their_name(tmp_path: Path) -> None:
+    variables = {
+        "ansible_connection": "local",
+        "ansible_python_interpreter": sys.executable,
+        "kvm_uri": "test:///default",
+        "kvm_networks": [{"name": "lan", "mode": "isolated"}],
+    }
+    inventory = tmp_path / "hosts.json"
+    inventory.write_text(json.dumps({"kvm_hosts": {"hosts": {"h1": variables}}}))
+    command = [OLDEST_VENV / "bin" / "ansible-playbook", "-i", inventory, "--check", "kvmops.datacenter.network"]
+    process = subprocess.run(command, input="", capture_output=True, text=True, check=False)
+    assert "network lan on h1: " in process.stdout, process.stdout + process.stderr
 
 
 @pytest.mark.parametrize("playbook", PLAYBOOKS, ids=lambda path: path.stem)
