@@ -14,4 +14,4 @@
 - name: Apply the plan
   ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:
-    __kvm_steps: "{{ __access_control_plan.steps[inventory_hostname] }}"
+    __kvm_steps: "{{ __access_control_plan.steps[inventory_hostname] | default([{'name': 'plan', 'file': 'refresh.yml'}]) }}"

@@ -102,6 +102,13 @@ def test_only_roles_with_tags_have_their_own_loop_over_steps():
     }
 
 
+def test_entry_points_start_again_if_a_condition_excludes_the_first_host():
+    """playbooks/tasks/steps.yml has the reason."""
+    others = [ROOT / "roles/access_control/tasks/refresh.yml", ROOT / "roles/host_maintenance/tasks/migrate.yml"]
+    files = [*ROOT.glob("roles/*/tasks/main.yml"), *others]
+    assert [file for file in files if f"default([{{'name': 'plan', 'file': '{file.name}'}}])" not in TEXTS[file]] == []
+
+
 def test_four_files_lead_from_provision_to_the_module():
     path = {
         "playbooks/provision.yml": "name: kvmops.datacenter.vm_fleet",
