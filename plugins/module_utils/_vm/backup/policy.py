@@ -96,7 +96,10 @@ def policies_of(policies: Sequence[Policy], host: str, vm: Facts) -> list[Policy
     A tag or a host without its prefix gives way to all other words. The word may mean a VM on another host, and its
     policy must not prune the backups that this VM has under another one.
     """
-    selector = Selector([(host, vm)], bare=())
+    # Released policies also select project shop:eu as project_shop, and the tag a,b as tag_a_b.
+    short = {kind: str(vm.get(kind) or "").partition(":")[0] for kind in ("fleet", "project")}
+    tags = [tag.replace(",", "_") for tag in vm.get("tags") or ()]
+    selector = Selector([(host, vm), (host, {**vm, **short, "tags": tags})], bare=())
     certain, doubtful = [], []
     for policy in policies:
         meanings = {meaning for word in policy["select"] for meaning in selector.meanings(word)}

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, TypedDict
 
 from ....module_utils._core.facts import Facts
+from ....module_utils._core.selection import BARE, Selector
 from ....module_utils._vm.backup.policy import OPTIONS, Policy, default_target, inventory_policies, policies_of
 from ..._cluster.selection import names_by_host, play_selector, silence_notes
 from ..._cluster.tables import table
@@ -91,6 +92,7 @@ def plan_backups(cluster: Cluster) -> Plan[BackupPart]:
         refuse(f"{text}; remove the old copy, or limit the run to the host of the right one." for text in copies)
     parts: dict[str, BackupPart] = {}
     for name, host in cluster.hosts.items():
+        check_words(selector, _policies(host.settings))
         tasks = list(_tasks(host, vms[name], state, is_chosen))
         parts[name] = {"tasks": tasks, "other_hosts": other_hosts(cluster, name) if _prunes(tasks) else ""}
     covered = {(host, name) for host, part in parts.items() for task in part["tasks"] for name in task["names"]}
@@ -103,6 +105,18 @@ def plan_backups(cluster: Cluster) -> Plan[BackupPart]:
     steps = [Step("playbooks/tasks/backup/backups.yml", (name for name, part in parts.items() if part["tasks"]))]
     notes += [f"{text}. Only one of these copies continues its backups; remove the other." for text in copies]
     return Plan(steps, parts, [*notes, *silence_notes(cluster)])
+
+
+def check_words(selector: Selector, policies: Sequence[Policy]) -> None:
+    """Raise ValidationError if a policy that names a VM would also prune the backups of a tag or host of that name."""
+    for policy in policies:
+        for word in policy["select"] if policy.get("keep") else ():
+            meanings = selector.meanings(word)
+            for kind in meanings.keys() & BARE if "vm" in meanings else ():
+                others = [selector.vms[index] for index in meanings[kind] - meanings["vm"]]
+                if any(policy in policies_of(policies, host, vm) for host, vm in others):
+                    cure = f"write vm_{word}, or {kind}_{word}"
+                    refuse([f"Backup policy '{policy['name']}': '{word}' is a VM, and also selects others; {cure}."])
 
 
 def _prunes(tasks: Sequence[Facts]) -> bool:

@@ -5,17 +5,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from ....module_utils._core.errors import ValidationError
 from ....module_utils._core.facts import Facts
-from ....module_utils._core.selection import BARE
-from ....module_utils._vm.backup.policy import inventory_policies, policies_of
+from ....module_utils._core.selection import BARE, Selector
+from ....module_utils._vm.backup.policy import Policy, inventory_policies, policies_of
 from ..._cluster.selection import play_selector
 from ..._engine.picture import Cluster
 from ..._engine.plan import Plan, Reader, Step, changed_hosts, check_previews, read_state
 from ..._engine.planner import Planner, in_any_batches
+from .backups import check_words
 
 _MODULE = "_backup_timers"
 
@@ -43,25 +44,26 @@ def plan_timers(cluster: Cluster) -> Plan:
     """Return the step of the hosts. Raise ValidationError if a host has refused a policy."""
     check_previews(cluster, _MODULE)
     parts = {name: {"policies": host.facts["policies"]} for name, host in cluster.hosts.items()}
-    notes = dict.fromkeys(_notes(cluster))
+    selector = play_selector(cluster)
+    notes: set[str] = set()
+    for policies in {id(host.settings["policies"]): host.facts["policies"] for host in cluster.hosts.values()}.values():
+        check_words(selector, policies)
+        notes.update(_notes(selector, policies))
     return Plan([Step("roles/backup/tasks/timers.yml", changed_hosts(cluster, _MODULE))], parts, sorted(notes))
 
 
-def _notes(cluster: Cluster) -> Iterator[str]:
+def _notes(selector: Selector, policies: Sequence[Policy]) -> Iterator[str]:
     """Yield a note for each word that selects nothing, or that loses a VM to a later policy."""
-    selector = play_selector(cluster)
-    lists = {id(host.settings["policies"]): host.facts["policies"] for host in cluster.hosts.values()}
-    for policies in lists.values():
-        for number, policy in enumerate(policies):
-            for word in policy["select"]:
-                meanings = selector.meanings(word)
-                label = f"Backup policy '{policy['name']}'"
-                if word != "all" and not any(meanings.values()):
-                    yield f"{label}: '{word}' selects no VM yet."
-                for kind in meanings.keys() & BARE:
-                    vms = [selector.vms[index] for index in meanings[kind]]
-                    if any(policy not in policies_of(policies[number:], host, vm) for host, vm in vms):
-                        yield f"{label}: a later policy takes VMs of '{word}'; to prevent this, write {kind}_{word}."
+    for number, policy in enumerate(policies):
+        for word in policy["select"]:
+            meanings = selector.meanings(word)
+            label = f"Backup policy '{policy['name']}'"
+            if word != "all" and not any(meanings.values()):
+                yield f"{label}: '{word}' selects no VM yet."
+            for kind in meanings.keys() & BARE:
+                vms = [selector.vms[index] for index in meanings[kind]]
+                if any(policy not in policies_of(policies[number:], host, vm) for host, vm in vms):
+                    yield f"{label}: a later policy takes VMs of '{word}'; to prevent this, write {kind}_{word}."
 
 
 TIMERS = Planner(read, plan_timers, "backup", check=check, is_joint=in_any_batches)

@@ -15,6 +15,7 @@ from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.schedul
     vm_entries,
 )
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._cluster.selection import selection_of
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.backup.backups import plan_backups
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.backup.timers import plan_timers
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.power import plan_power
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.snapshots import plan_snapshots
@@ -116,6 +117,21 @@ def test_a_tag_without_its_prefix_takes_no_vm_from_another_policy():
     assert plan_timers(cluster("backup", VMS, facts=facts)).notes == [
         "Backup policy 'few': a later policy takes VMs of 'db'; to prevent this, write tag_db."
     ]
+
+
+def test_a_policy_for_a_vm_does_not_prune_the_tag_of_its_name():
+    entries = [{"name": "few", "select": "db", "keep": {"last": 1}}]
+    facts = {host: {"policies": read_policies(entries, "/t")} for host in VMS}
+    message = "'db' is a VM, and also selects others; write vm_db, or tag_db"
+    with pytest.raises(ValidationError, match=message):
+        plan_timers(cluster("backup", VMS, facts=facts))
+    with pytest.raises(ValidationError, match=message):
+        plan_backups(cluster("kvm", VMS, backup_policies=entries, backup_target="/t"))
+
+
+@pytest.mark.parametrize(("word", "labels"), [("project_shop", {"project": "shop:eu"}), ("tag_a_b", {"tags": ["a,b"]})])
+def test_a_policy_keeps_its_released_spellings(word, labels):
+    assert policies_of(read_policies([{"name": "p", "select": word}], "/t"), "h1", vm("a", **labels))
 
 
 def test_error_names_the_hosts_that_were_not_read():
