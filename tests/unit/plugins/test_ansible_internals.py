@@ -91,7 +91,15 @@ def test_private_interfaces(programs, place, tmp_path):
 
 
 def test_no_other_file_uses_them():
-    private = {"_inventory", "_uuid", "_load_name", "_FILE_CACHE", "_get_file_contents", "_load_params"}
+    private = {
+        "_inventory",
+        "_uuid",
+        "_load_name",
+        "_FILE_CACHE",
+        "_get_file_contents",
+        "_load_params",
+        "_log_invocation",
+    }
     users = set()
     for file in ROOT.glob("plugins/**/*.py"):
         for node in ast.walk(ast.parse(file.read_text())):
