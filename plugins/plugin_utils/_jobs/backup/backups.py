@@ -86,13 +86,14 @@ def plan_backups(cluster: Cluster) -> Plan[BackupPart]:
     vms = {name: [vm for vm in host.vms if vm["name"] in set(names[name])] for name, host in cluster.hosts.items()}
     if state == "listed":
         return Plan(notes=[*_ages(cluster, vms), *target_notes(cluster), *silence_notes(cluster)])
+    for own in {id(host.settings["backup_policies"]): host.settings for host in cluster.hosts.values()}.values():
+        check_words(selector, () if state == "verified" else _policies(own))
     copies = _copies(cluster, vms)
     if settings["backup_take_over"]:
         refuse([] if is_chosen else ["kvm_backup_take_over applies to single VMs; set kvm_select."])
         refuse(f"{text}; remove the old copy, or limit the run to the host of the right one." for text in copies)
     parts: dict[str, BackupPart] = {}
     for name, host in cluster.hosts.items():
-        check_words(selector, _policies(host.settings))
         tasks = list(_tasks(host, vms[name], state, is_chosen))
         parts[name] = {"tasks": tasks, "other_hosts": other_hosts(cluster, name) if _prunes(tasks) else ""}
     covered = {(host, name) for host, part in parts.items() for task in part["tasks"] for name in task["names"]}
