@@ -78,7 +78,7 @@ class Selector:
         if unknown:
             problems.append(
                 f"{label}: nothing matches {', '.join(unknown)}; use the name of a VM, a pattern such as web*, "
-                f"tag_NAME, fleet_NAME, project_NAME, on_HOST, or all.{self._hint}"
+                f"tag_NAME, fleet_NAME, project_NAME, owner_NAME, on_HOST, or all.{self._hint}"
             )
         if any(problems):
             raise ValidationError(f"{' '.join(filter(None, problems))} Nothing was changed.")

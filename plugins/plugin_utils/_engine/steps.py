@@ -17,10 +17,12 @@ Steps = dict[str, list[Facts]]
 
 def steps_by_host(plans: Plans, hosts: Sequence[str], first: Sequence[Step]) -> Steps:
     """Return the steps of the hosts of a play. All of them begin with the `first` ones."""
-    nothing: list[Facts] = [Step("playbooks/tasks/steps/nothing.yml", name="nothing to do")]
-    steps: Steps = dict.fromkeys(hosts, [*first] or nothing)
+    # Ansible warns about subclasses of dict in a result.
+    nothing: list[Facts] = [dict(Step("playbooks/tasks/steps/nothing.yml", name="nothing to do"))]
+    common: list[Facts] = [dict(step) for step in first]
+    steps: Steps = dict.fromkeys(hosts, common or nothing)
     for cluster, plan in plans:
-        steps.update(dict.fromkeys(cluster.hosts, [*first, *_of_cluster(cluster, plan)] or nothing))
+        steps.update(dict.fromkeys(cluster.hosts, [*common, *_of_cluster(cluster, plan)] or nothing))
     return steps
 
 

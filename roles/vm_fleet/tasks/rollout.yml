@@ -7,6 +7,7 @@
   run_once: true
   register: __vm_fleet_rollout
 
+# The steps are turn.yml or batch.yml, which import kvm_fleet.yml.
 - name: Change the VMs of all hosts, turn by turn
   ansible.builtin.import_tasks: ../../../playbooks/tasks/steps.yml
   vars:

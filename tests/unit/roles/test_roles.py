@@ -115,6 +115,7 @@ def output_of(
     ]
     process = subprocess.run(command, input="", capture_output=True, text=True, check=False)
     assert process.returncode == code, process.stdout + process.stderr
+    assert "variable storage" not in process.stderr
     return " ".join(process.stdout.split())
 
 
@@ -138,6 +139,10 @@ def test_condition_can_exclude_the_first_host(tmp_path: Path) -> None:
     variables = {"vm_fleet_hosts": ["h2"], "vm_fleet_vms": [{"name": "test", "title": "new"}]}
     output = output_of(tmp_path, "vm_fleet", variables, 0, "inventory_hostname == 'h2'")
     assert re.findall(r"changed: \[(\w+)\]", output) == ["h2"]
+
+
+def test_role_without_work_has_a_plain_step(tmp_path: Path) -> None:
+    assert "item=nothing to do" in output_of(tmp_path, "storage", {}, 0)
 
 
 AWX = {"awx_job_id": 1}
