@@ -5,10 +5,10 @@
 
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.selftest import report as table
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.selftest.planner import plan_selftest
 
 from tests.unit.plugins.plugin_utils.cluster.pictures import MEMBERS, cluster
-from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.selftest import report as table
 
 CLOSED = {"maintenance": {"state": "maintenance"}}
 
