@@ -13,12 +13,12 @@
 
 - name: Find the hosts that are closed for VMs
   kvmops.datacenter._read:
-    planner: _cluster/waking.py:RETURN
+    planner: _cluster/waking.py:REOPENING
   register: __kvm_return_read
 
 - name: Plan their return to service
   kvmops.datacenter._plan:
-    planner: _cluster/waking.py:RETURN
+    planner: _cluster/waking.py:REOPENING
     read: __kvm_return_read
   run_once: true
   register: __kvm_return_plan

@@ -86,4 +86,4 @@ def plan_return(cluster: Cluster) -> Plan:
 
 
 # It reads nothing but the survey, which precedes each reader.
-RETURN = Planner(plan=plan_return)
+REOPENING = Planner(plan=plan_return)
