@@ -75,7 +75,9 @@ def start_error(lab: Lab, host: str, vm: str) -> str:
 
 def is_open_elsewhere(lab: Lab, host: str, path: str) -> bool:
     """Return whether the modules find the lock on an image. They keep images that are locked."""
-    source = IMAGE_LOCKS.read_text().replace("from .file_modes import", "from contextlib import nullcontext as")
+    source = IMAGE_LOCKS.read_text().replace(
+        "from ..contents.file_modes import", "from contextlib import nullcontext as"
+    )
     script = f"{source}\nprint(is_open_elsewhere({path!r}, shared=True))"
     return lab.exec(host, "python3", "-", stdin=script).strip() == "True"
 

@@ -56,6 +56,18 @@ def test_neither_files_nor_inner_packages_import_each_other_in_a_circle(library)
     assert list(TopologicalSorter(packages).static_order())
 
 
+def test_each_relative_import_exists():
+    """mypy ignores missing imports, and Python only finds one in a function when that runs."""
+    missing = []
+    for file in PLUGINS.rglob("*.py"):
+        for node in ast.walk(ast.parse(file.read_text(encoding="utf-8"))):
+            if isinstance(node, ast.ImportFrom) and node.level:
+                path = file.parents[node.level - 1].joinpath(*(node.module or "").split("."))
+                if not (path.with_suffix(".py").is_file() or any(path.glob("*.py"))):
+                    missing.append((file, node.module))
+    assert missing == []
+
+
 @cache
 def imported_files(file: Path) -> set[Path]:
     return set(_imported_files(file))

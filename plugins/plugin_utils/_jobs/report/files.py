@@ -31,7 +31,7 @@ def contents(report: Report, lines: Sequence[str], formats: Sequence[str]) -> It
         yield from ((f"report-{name}.csv", text) for name, text in csv_tables(report))
     if "html" in formats:
         # Only this format needs the page.
-        from ..._report.page import render
+        from .page import render
 
         yield "report.html", render(report)
 

@@ -41,7 +41,7 @@ class CallbackModule(CallbackBase):
         self._write({**line, "result": result._result})
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
-        if task.get_name().endswith(": Change the VMs of all hosts, turn by turn") and "KVM_BEFORE_FLEET" in os.environ:
+        if task.get_name().endswith(": Order the changes of all hosts") and "KVM_BEFORE_FLEET" in os.environ:
             subprocess.run(os.environ["KVM_BEFORE_FLEET"], shell=True, check=True, stdin=subprocess.DEVNULL)
 
     def v2_runner_on_ok(self, result: Any) -> None:
