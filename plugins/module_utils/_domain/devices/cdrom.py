@@ -27,12 +27,12 @@ from .disk import (
     image_location,
     is_at_target,
     is_named_after_target,
-    provide_controller,
     source_at,
     source_of,
     target_of,
 )
 from .network_disk import HTTP_PROTOCOLS, PORTS, READ_ONLY, check_http_options
+from .scsi import provide_controller
 
 # Options that select the medium of a drive, and their valid combinations.
 _MEDIUM_OPTIONS = ("path", "pool", "volume", "url")
@@ -254,7 +254,7 @@ class RemovableDrive(Drive):
         etree.SubElement(node, "target", {"dev": target, "bus": bus})
         set_alias(node, device.name)
         cls.edit(node, device.fields)
-        provide_controller(domain, bus)
+        provide_controller(domain, node)
         _check_usb(node, device.name)
         return node
 

@@ -18,12 +18,13 @@ from ..._libvirt.preallocation import PREALLOCATIONS, check_preallocation
 from ..._xml.composite_fields import Group
 from ..._xml.field_types import OnOff, PatternText, PositiveInteger, Presence, Text
 from ..._xml.fields import PropertyChange
-from ..._xml.xml import Path, insert_after_siblings, remove_all, remove_element
+from ..._xml.xml import Path, remove_all, remove_element
 from .common import boot_order_field
 from .controller import Controller, scsi_controller
 from .device import SEED, Device, DeviceSpec, alias, alias_of, has_user_alias, name_of, set_alias
 from .iotune import IoTune
 from .network_disk import READ_ONLY, Encryption, NetworkSource, NetworkSourceField
+from .scsi import needs_address, provide_controller
 
 # Name of the boot disk, which is created from the template.
 ROOT = "root"
@@ -90,7 +91,7 @@ class Bus(Text):
             remove_all(node, "address | target/@removable")
             domain = _domain_of(node)
             node.find("target").set("dev", free_target(domain, value))
-            provide_controller(domain, value)
+            provide_controller(domain, node)
 
 
 class CacheMode(Text):
@@ -100,18 +101,6 @@ class CacheMode(Text):
         super().write(node, value)
         if value not in DIRECT_CACHES:
             remove_all(node, "driver/@io[.='native']")
-
-
-def provide_controller(domain: Any, bus: str) -> None:
-    """Add a virtio-scsi controller to the domain if the bus is scsi and the domain has no SCSI controller.
-
-    The default model of libvirt has no driver in recent guests, and cannot be hotplugged on PCI Express machines.
-    """
-    devices = domain.find("devices")
-    if bus == "scsi" and devices is not None and scsi_controller(domain) is None:
-        insert_after_siblings(
-            devices, etree.Element("controller", {"type": "scsi", "index": "0", "model": "virtio-scsi"})
-        )
 
 
 def _domain_of(node: Any) -> Any:
@@ -153,6 +142,10 @@ class Drive(Device):
             return []
         configured = scsi_controller(_domain_of(node))
         return [(Controller, configured)] if configured is not None else []
+
+    @classmethod
+    def has_slot_address(cls, node: Any) -> bool:
+        return super().has_slot_address(node) and not needs_address(_domain_of(node), node)
 
     @classmethod
     def change(cls, node: Any, device: DeviceSpec) -> list[PropertyChange]:
@@ -384,7 +377,7 @@ class Disk(Drive):
         etree.SubElement(node, "target", {"dev": fields.get("target") or free_target(domain, fields["bus"])})
         set_alias(node, device.name)
         cls.edit(node, fields)
-        provide_controller(domain, fields["bus"])
+        provide_controller(domain, node)
         return node
 
     @classmethod

@@ -20,7 +20,8 @@ from ..._core.libs import etree
 from ..._core.plan import Change
 from ..._core.progress import Report
 from ..._domain.devices.device import DeviceSpec
-from ..._domain.devices.disk import Disk, free_target, new_seed, provide_controller, source_at, source_of, target_of
+from ..._domain.devices.disk import Disk, free_target, new_seed, source_at, source_of, target_of
+from ..._domain.devices.scsi import provide_controller
 from ..._domain.ignition import edit_ignition
 from ..._libvirt.secret_reference import secret_key
 from ..._storage.blocks.layered_image import Layer, image_name, key_arguments, passphrase_of, path_to
@@ -55,7 +56,7 @@ def attach(domain: Any, original: Any) -> Any:
     for name in node.xpath("alias/@name"):
         if domain.xpath("devices/*/alias[@name=$name]", name=name):
             remove_all(node, "alias")
-    provide_controller(domain, bus)
+    provide_controller(domain, node)
     insert_after_siblings(domain.find("devices"), node)
     return node
 

@@ -126,7 +126,7 @@ class LiveUpdatePlan:
             self.attach(required_class, required_class.name_at(required_node), required_node)
         copy = deepcopy(node)
         # A slot that is free in the configuration may be in use in the running VM.
-        if device.has_slot_address(copy):
+        if device.has_slot_address(node):
             remove_all(copy, "address")
         attach = AttachLive(self.vm, title, to_xml(copy), device.describe(node))
         if device.keeps_data:

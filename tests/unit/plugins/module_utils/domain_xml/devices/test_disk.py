@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -85,3 +86,14 @@ def test_scsi_disk_adds_a_virtio_scsi_controller() -> None:
     existing = minimal_domain("<controller type='scsi' index='0' model='lsilogic'/>" + disk())
     converge("disks", existing, Disk.parse([{"name": "d", "bus": "scsi"}]))
     assert [node.get("model") for node in existing.findall("devices/controller")] == ["lsilogic"]
+
+
+@pytest.mark.parametrize(("model", "address"), [("virtio-scsi", []), ("vmpvscsi", ["0"])])
+def test_further_scsi_controllers_have_the_model_of_the_first(model, address):
+    tree = minimal_domain(f"<controller type='scsi' index='0' model='{model}'/>")
+    image = {"format": "raw", "path": "/a"}
+    for number in range(8):
+        (device,) = Disk.parse([{"name": f"d{number}", "bus": "scsi"}])
+        tree.find("devices").append(Disk.new(tree, replace(device, extra=image)))
+    assert tree.xpath("devices/controller/@model") == [model, model]
+    assert tree.xpath("devices/disk/address/@unit") == address * 8
