@@ -13,6 +13,7 @@ author:
 description:
   - Create a stopped VM with the CPUs, memory, firmware, MAC addresses, and disks of a VM of another platform.
     RV(dropped) lists the other settings.
+  - To import many VMs, use the playbook C(import).
   - The source must be off. It is never changed, and it cannot name files of the host.
   - A VM that was imported from the same source is not changed. Any other VM with the name is an error.
   - If a run is interrupted, run the task again. It deletes the incomplete VM, and starts again.
@@ -21,6 +22,7 @@ options:
     description:
       - Path on the host of an OVA, an C(.ovf) or C(.vmx) file, a configuration of Proxmox (C(.conf)), or a directory
         with one of them. The disks are in the same directory.
+      - In an export domain of oVirt, the file C(master/vms/ID/ID.ovf) of the VM.
       - Or a URL for virt-v2v, such as V(vpx://user@vcenter/Datacenter/esxi1), V(esx://root@esxi1), or
         V(ssh://root@esxi1/vmfs/volumes/store/web01/web01.vmx).
     type: str
@@ -89,6 +91,14 @@ options:
         description: Names of the VMs of the cluster by MAC address.
         type: dict
         default: {}
+      position:
+        description: Position of this host in its cluster, from V(0). Each host uses its own part of a range.
+        type: int
+        default: 0
+      hosts:
+        description: Number of hosts in the cluster.
+        type: int
+        default: 1
   usage:
     description: Return RV(usage). The playbook C(import) checks quotas with it.
     type: bool
@@ -157,6 +167,15 @@ dropped:
   type: list
   elements: str
   sample: [ide2 (a CD-ROM drive), snapshot before-upgrade]
+space:
+  description: The bytes that the import is expected to write to each pool. Empty if the VM was imported earlier.
+  returned: success
+  type: list
+  elements: dict
+  contains:
+    pool: {description: Name of the pool., type: str, returned: always}
+    needed: {description: Bytes for this VM. Compressed disks need more., type: int, returned: always}
+    free: {description: Free bytes of the pool at the end of the task., type: int, returned: always}
 usage:
   description:
     - What the VMs of the host use of quotas, in the format of RV(kvmops.datacenter.kvm_fleet#module:usage). In check
@@ -211,7 +230,7 @@ def main() -> None:
     module.no_log_values.update(passwords_in(module.params["src"]))
     with module_result(module) as report, connect_for_deletions(module) as host:
         host.assumed = AssumedObjects.from_params(module.params, module.check_mode)
-        set_cluster_macs(host, {"owners": {}, **(module.params["cluster_macs"] or {}), "position": 0, "hosts": 1})
+        set_cluster_macs(host, module.params["cluster_macs"])
         spec = ImportSpec.from_params(module.params)
         with progress_in(module.params["progress_file"]) as progress:
             run = Run(module.tmpdir, spec.timeout, progress)

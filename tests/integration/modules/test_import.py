@@ -61,7 +61,7 @@ def running(vm, pattern):
     return vm.sh('grep -las -- "$(cat)" /proc/[0-9]*/cmdline | xargs -r grep -Las ^grep || true', stdin=pattern).split()
 
 
-@pytest.mark.parametrize("source_format", foreign.FORMATS)
+@pytest.mark.parametrize("source_format", [*foreign.FORMATS, "export_domain"])
 def test_import(importer, source_format):
     vm, src = importer, importer.pack(source_format)
     before = vm.listing()
@@ -165,6 +165,11 @@ REFUSED = {
     "data file": ("proxmox", "qemu-img create -f qcow2 -o data_file=$PWD/x images/100/* 1M", "external data file"),
     "truncated": ("proxmox", "truncate -s -128K images/100/*", "truncated"),
     "truncated raw disk": ("proxmox", "sed -i s/size=1K/size=4M/ 100.conf", "it has 3MiB, but scsi1 has size=4M"),
+    "other base": (
+        "export_domain",
+        "qemu-img rebase -u -F raw -b $PWD/../root */images/*1/c41*1",
+        "is not based on the volume",
+    ),
     "truncated archive": ("ovirt", "truncate -s -128K *.ova", "truncated"),
     "truncated extent": ("vmx", "truncate -s -128K *-s001.vmdk", "truncated"),
     "checksum": (

@@ -24,6 +24,10 @@ _STREAM = "http://www.vmware.com/interfaces/specifications/vmdk.html#streamOptim
 _OVIRT_DISKS = [f"0a6f1b3c-52d4-4c8e-b7a9-00000000000{number}" for number in (1, 2)]
 OVIRT_IMAGES = [f"c41e9d70-8f25-4b16-a3d2-00000000000{number}" for number in (1, 2)]
 
+_NO_ID = "00000000-0000-0000-0000-000000000000"
+_SNAPSHOT, _TEMPLATE = (f"7d2b5e18-3c64-49af-8e07-00000000000{number}" for number in (1, 2))
+IN_DOMAIN = f"master/vms/{UUID}/{UUID}.ovf"
+
 
 def _item(more="", **values):
     return f"<Item>{''.join(f'<rasd:{key}>{value}</rasd:{key}>' for key, value in values.items())}{more}</Item>"
@@ -150,6 +154,52 @@ def ovirt_ovf(name, memory, sizes):
     return _envelope('xmlns:ovirt="http://www.ovirt.org/ovf"', files, disks, ["ovirtmgmt", "backup"], system)
 
 
+def export_domain_ovf(name, memory):
+    """The first disk has a snapshot. The second one is a thin copy of a template, whose volume is not described."""
+    volumes = [
+        (_OVIRT_DISKS[0], _SNAPSHOT, _NO_ID, "RAW"),
+        (_OVIRT_DISKS[0], OVIRT_IMAGES[0], _SNAPSHOT, "COW"),
+        (_OVIRT_DISKS[1], OVIRT_IMAGES[1], _TEMPLATE, "COW"),
+    ]
+    files, disks, items = [], [], []
+    for disk, volume, parent, kind in volumes:
+        files.append(f'<File ovf:href="{disk}/{volume}" ovf:id="{volume}" ovf:description="Active VM"/>')
+        disks.append(
+            f'<Disk ovf:diskId="{volume}" ovf:size="1" ovf:fileRef="{disk}/{volume}" ovf:volume-format="{kind}" '
+            f'ovf:disk-interface="VirtIO" ovf:boot="{str(disk == _OVIRT_DISKS[0]).lower()}"/>'
+        )
+        items.append(_item(InstanceId=volume, ResourceType=17, HostResource=f"{disk}/{volume}", Parent=parent))
+    items.append(_item(InstanceId=1, ResourceType=3, num_of_sockets=1, cpu_per_socket=2))
+    items.append(_item(InstanceId=2, ResourceType=4, AllocationUnits="MegaBytes", VirtualQuantity=memory))
+    for number, mac in enumerate(MACS, 1):
+        address = "{type=pci, slot=0x03, bus=0x00}"
+        nic = {"Connection": "ovirtmgmt", "Name": f"nic{number}", "MACAddress": mac, "Address": address}
+        items.append(_item(InstanceId=number + 2, ResourceType=10, ResourceSubType=3, **nic))
+    return f"""<?xml version="1.0" encoding="UTF-8"?>
+<ovf:Envelope xmlns:ovf="http://schemas.dmtf.org/ovf/envelope/1/" xmlns:rasd="{_CIM}ResourceAllocationSettingData"
+  xmlns:vssd="{_CIM}VirtualSystemSettingData" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance">
+<References>{"".join(files)}</References>
+<Section xsi:type="ovf:DiskSection_Type"><Info>Disks</Info>{"".join(disks)}</Section>
+<Content ovf:id="out" xsi:type="ovf:VirtualSystem_Type"><Name>{name}</Name><IsStateless>false</IsStateless>
+<Section ovf:id="{UUID}" xsi:type="ovf:OperatingSystemSection_Type"><Description>rhel_8x64</Description></Section>
+<Section xsi:type="ovf:VirtualHardwareSection_Type">
+<System><vssd:VirtualSystemType>ENGINE 4.4.0.0</vssd:VirtualSystemType></System>{"".join(items)}</Section>
+<Section xsi:type="ovf:SnapshotsSection_Type">
+<Snapshot><Type>REGULAR</Type><Description>before</Description></Snapshot>
+<Snapshot><Type>ACTIVE</Type><Description>Active VM</Description></Snapshot></Section>
+</Content></ovf:Envelope>
+"""
+
+
+def export_domain_metadata():
+    """Return the .meta file of each volume, by the path of the volume in the domain."""
+    files = {}
+    for disk, image, base in zip(_OVIRT_DISKS, OVIRT_IMAGES, (_SNAPSHOT, _TEMPLATE)):
+        files[f"images/{disk}/{base}"] = f"FORMAT=RAW\nLEGALITY=LEGAL\nPUUID={_NO_ID}\nEOF\n"
+        files[f"images/{disk}/{image}"] = f"FORMAT=COW\nLEGALITY=LEGAL\nPUUID={base}\nEOF\n"
+    return files
+
+
 def vmx(name, memory):
     return f""".encoding = "UTF-8"
 config.version = "8"
@@ -265,10 +315,30 @@ def _write(path, text):
     return path
 
 
+def pack_export_domain(domain, name, memory, disks):
+    """Each base has the older content of its disk, in which one cluster differs."""
+    metadata = export_domain_metadata()
+    paths = [domain / path for path in metadata]
+    for path, text in zip(paths, metadata.values()):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        _write(path.with_suffix(".meta"), text)
+    for disk, base, top in zip(disks, paths[::2], paths[1::2]):
+        with convert(disk, base, "raw").open("r+b") as file:
+            file.write(b"older content")
+        # The first command refers to the disk itself, and the second one copies what differs in the base.
+        subprocess.run(["qemu-img", "create", "-q", "-f", "qcow2", "-F", "raw", "-b", disk, top], check=True)
+        subprocess.run(["qemu-img", "rebase", "-F", "raw", "-b", base.name, top], check=True)
+    (domain / "dom_md").mkdir()
+    (domain / IN_DOMAIN).parent.mkdir(parents=True)
+    return _write(domain / IN_DOMAIN, export_domain_ovf(name, memory))
+
+
 def pack(source_format, directory, name, memory, disks):
     """Write a VM to a new directory, and return the file to import."""
     directory.mkdir(parents=True)
     sizes = [Path(disk).stat().st_size for disk in disks]
+    if source_format == "export_domain":
+        return pack_export_domain(directory / "5b8e0c42-91d7-4a3f-b6e5-2f7c1d9a4e60", name, memory, disks)
     if source_format == "proxmox":
         (directory / "images/100").mkdir(parents=True)
         convert(disks[0], directory / "images/100/vm-100-disk-0.qcow2", "qcow2")

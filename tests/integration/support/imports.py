@@ -35,6 +35,25 @@ class Importer(Vm):
         arguments = (source_format, f"{self.directory}/{source_format}", self.name, str(memory), *self.disks)
         return self.sh('python3 - "$@"', *arguments, stdin=Path(foreign.__file__).read_text(encoding="utf-8"))
 
+    def unpacked(self, source_format):
+        """Write an OVA as single files without a manifest, and return the path of its descriptor."""
+        ova = self.pack(source_format)
+        return self.sh(f'cd {source_format}; tar xf "$1"; rm -f "$1" *.mf; realpath *.ovf', ova).strip()
+
+    def edit(self, path, *pairs, encoding="UTF-8"):
+        """Replace pairs of texts in a descriptor."""
+        text = self.sh('cat "$1"', path)
+        for old, new in zip(pairs[::2], pairs[1::2], strict=True):
+            assert old in text
+            text = text.replace(old, new)
+        self.sh('iconv -f UTF-8 -t "$2" > "$1"', path, encoding, stdin=text + "\n")
+
+    def started(self, src, **options):
+        """Import a VM without virt-v2v, and start it. Return the result of the import."""
+        result = self.run(src, convert=False, **options)
+        self.ensure(state="running")
+        return result
+
     def attempt(self, src, **options):
         return self.modules(self.host, "kvm_import", src=src, **{"networks": NETWORKS, **options})
 

@@ -125,7 +125,7 @@ class ImportDisk(Change):
                 f"disk {self._name} was not copied ({reason}); check the free space of pool '{self.volume.pool}', and "
                 "that the source is off and not damaged, and run the task again."
             )
-        for part in (part for part in disk.parts if not part.offset):
+        for part in (part for part in disk.files if not part.offset):
             if int(os.fstat(part.descriptor).st_mtime) != part.modified:
                 raise KvmError(f"{part.label} has changed during the copy; shut the source down, and try again.")
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import struct
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack
@@ -21,13 +22,15 @@ from ..._storage.blocks.layered_image import path_to
 from ..._storage.image.clusters import check_length
 from ..._storage.image.compression import gunzipped, until_deadline
 from ..._storage.image.formats import SECTOR, check_end, disk_format, is_fixed_vhd
-from ..._storage.image.image import HEADER_BYTES
+from ..._storage.image.image import HEADER_BYTES, QCOW2_MAGIC
 from ..._storage.image.qemu_img import checked_capacity
 from ..._storage.image.scratch_space import ScratchSpace
 from .files import Folder, Part
 from .model import ForeignDisk
 
 _MAX_CAPACITY = 64 * TIB
+# The signature, the version, and the offset and the length of the name of the backing file in a qcow2 header.
+_BACKING_FILE = struct.Struct(">4sIQI")
 
 
 class Image(NamedTuple):
@@ -55,30 +58,44 @@ def check_capacity(label: str, capacity: int) -> int:
 
 def open_image(host: Hypervisor, disk: ForeignDisk, stack: ExitStack, timeout: int) -> Image:
     """Return the image of a disk that is not packed. Raise ValidationError if it is damaged, or names other files."""
+    label, options = disk.parts[0].label, _block_options(disk, stack)
+    name = "json:" + json.dumps(options)
+    try:
+        capacity = checked_capacity(host, label, options["driver"], name, timeout)
+    except ValidationError as error:
+        raise ValidationError(str(error).replace(name, "the image")) from error
+    if disk.base:
+        # qemu-img only checks an image alone.
+        base = open_image(host, disk.base, stack, timeout)
+        name = "json:" + json.dumps({**options, "backing": json.loads(base.name.removeprefix("json:"))})
+    return Image(name, options["driver"], check_capacity(label, capacity))
+
+
+def _block_options(disk: ForeignDisk, stack: ExitStack) -> dict[str, Any]:
+    """Return the options for QEMU without the base. They name each file, so that it follows no name in an image."""
     part = disk.parts[0]
     file: dict[str, Any] = {"driver": "file", "filename": path_to(part.descriptor)}
     if disk.descriptor:
         image_format, file["filename"] = "vmdk", in_memory(disk.descriptor, stack)
     else:
-        image_format = _checked_format(part, disk.format)
+        image_format = _checked_format(part, disk.format, disk.base.name if disk.base else "")
         if part.offset:
             file = {"driver": "raw", "file": file, "offset": part.offset, "size": -(-part.size // SECTOR) * SECTOR}
-    backing = {"backing": None} if image_format in ("qcow2", "vmdk") else {}
-    name = "json:" + json.dumps({"driver": image_format, "file": file, **backing})
-    try:
-        capacity = checked_capacity(host, part.label, image_format, name, timeout)
-    except ValidationError as error:
-        raise ValidationError(str(error).replace(name, "the image")) from error
-    return Image(name, image_format, check_capacity(part.label, capacity))
+    options: dict[str, Any] = {"driver": image_format, "file": file}
+    if image_format in ("qcow2", "vmdk"):
+        options["backing"] = None
+    return options
 
 
-def _checked_format(part: Part, declared: str) -> str:
+def _checked_format(part: Part, declared: str, base: str) -> str:
     """Return the format of an image. A disk that is declared as raw can have any content."""
-    if declared == "raw":
+    if declared == "raw" and not base:
         if part.size % SECTOR:
             raise ValidationError(f"{part.label} is truncated, because it ends within a sector; copy it again.")
         return declared
     header, last_sector = part.read(0, HEADER_BYTES), part.read(max(0, part.size - SECTOR), SECTOR)
+    if base:
+        header = _without_base(part, header, base)
     found = disk_format(part.label, header, part.size)
     if declared not in ("", found):
         raise ValidationError(f"{part.label} has the format {found}, not {declared}; copy it again.")
@@ -86,6 +103,14 @@ def _checked_format(part: Part, declared: str) -> str:
     if found == "qcow2":
         check_length(part.label, path_to(part.descriptor), header, part.size, part.offset)
     return "vpc" if found == "raw" and is_fixed_vhd(last_sector) else found
+
+
+def _without_base(part: Part, header: bytes, base: str) -> bytes:
+    """Return a qcow2 header without its backing file. Raise ValidationError unless that has the name `base`."""
+    magic, version, offset, length = _BACKING_FILE.unpack_from(header.ljust(_BACKING_FILE.size, b"\0"))
+    if magic != QCOW2_MAGIC or header[offset : offset + length].rpartition(b"/")[2] != base.encode():
+        raise ValidationError(f"{part.label} is not based on the volume {base[:60]!a}; export the VM again.")
+    return _BACKING_FILE.pack(magic, version, 0, 0) + header[_BACKING_FILE.size :]
 
 
 def verified_blocks(part: Part) -> Iterator[bytes]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import dataclasses
 import re
 import uuid
+from collections.abc import Iterable, Sequence
 from dataclasses import field
 from typing import Any
 
@@ -19,6 +20,8 @@ Options = dict[str, Any]
 
 MAX_DEVICES = 128
 MAX_VCPUS, MAX_MEBIBYTES = 4096, 2**26
+_MAX_DESCRIPTION, _MAX_DROPPED = 8192, 500
+_OTHER_ARCHITECTURE = re.compile(r"^arm|(?<![a-z])(arm(32|64)?|aarch64|ppc(64(le)?)?|s390x?)(?![a-z])")
 _NO_READER = "the format of this platform is not supported"
 
 
@@ -28,6 +31,7 @@ class ForeignDisk:
 
     Its image is its `parts`, one after the other, or the extents of the VMDK `descriptor`. A disk without parts is
     empty. An empty `format` is detected. `capacity` in bytes only counts if the image cannot be opened in place.
+    A qcow2 image can have the changes to a `base`.
     """
 
     name: str
@@ -38,6 +42,12 @@ class ForeignDisk:
     capacity: int = 0
     is_gzipped: bool = False
     descriptor: str = ""
+    base: ForeignDisk | None = None
+
+    @property
+    def files(self) -> list[Part]:
+        """Return its parts, and those of its bases."""
+        return [*self.parts, *(self.base.files if self.base else ())]
 
     @property
     def is_packed(self) -> bool:
@@ -60,7 +70,8 @@ class ForeignVm:
 
     `state_files` has UEFI variables and TPM state by their names in a backup, and `state_images` has disks that contain
     them. `convert` is set if the guest needs virt-v2v. `busy` is the reason why its disks cannot be copied now.
-    `system` is the libosinfo ID to record, and `definition` the domain XML that the options are from.
+    `system` is the libosinfo ID to record, and `definition` the domain XML that the options are from. `is_template` is
+    set for the templates among the VMs in an export domain of oVirt.
     """
 
     name: str
@@ -74,16 +85,27 @@ class ForeignVm:
     busy: str = ""
     system: str = ""
     definition: Any = None
+    is_template: bool = False
     warnings: list[str] = field(default_factory=list)
 
     def drop(self, setting: str, reason: str = "") -> None:
         """List a setting that the new VM does not get. Values are not listed, because they can be passwords."""
         self.dropped.append(printable(setting[:80]) + (f" ({reason})" if reason else ""))
 
+    def drop_all(self, settings: Iterable[str]) -> None:
+        """List the settings that a reader has not used."""
+        names = list(dict.fromkeys(settings))
+        for name in names[:_MAX_DROPPED]:
+            self.drop(name)
+        if len(names) > _MAX_DROPPED:
+            self.drop(f"{len(names) - _MAX_DROPPED} more settings")
+
     def set_cpus(self, count: int, cores: int = 0, threads: int = 1) -> None:
         """Set the number of vCPUs, and their topology if the `cores` of a socket are known and fit."""
         self.options["vcpus"] = count
-        if cores and count > 1 and count % (cores * threads) == 0:
+        if cores and count % (cores * threads):
+            self.drop("CPU topology", "it does not fit the number of CPUs")
+        elif cores and count > 1:
             topology = {"sockets": count // (cores * threads), "cores": cores, "threads": threads}
             self.options["cpu"] = {"topology": topology}
 
@@ -100,14 +122,18 @@ class ForeignVm:
 
     def set_description(self, text: str) -> None:
         """Set the description, without the characters that XML does not allow."""
-        kept = "".join(char for char in text[:8192] if not first_invalid_char(char)).strip()
+        kept = "".join(char for char in text[:_MAX_DESCRIPTION] if not first_invalid_char(char)).strip()
         self.options.update({"description": kept} if kept else {})
+        if len(text) > _MAX_DESCRIPTION:
+            self.drop("the end of the description", f"it has more than {_MAX_DESCRIPTION} characters")
 
     def set_uuid(self, text: str) -> None:
         """Keep the UUID by which the guest knows its machine, if it is one."""
         digits = re.sub("[-{} ]", "", text)
         if re.fullmatch("[0-9a-fA-F]{32}", digits) and int(digits, 16):
             self.options["uuid"] = str(uuid.UUID(digits))
+        elif digits.strip("0"):
+            self.drop("UUID", "it is invalid")
 
     def add_tpm(self, version: str = "2.0") -> None:
         """Give the VM a TPM, and list that it is empty."""
@@ -153,9 +179,22 @@ def mac_option(label: str, text: str) -> Options:
     return {"mac": bytes.fromhex(digits).hex(":")}
 
 
-def is_true(text: str) -> bool:
-    """Return whether a text is one of the spellings of true."""
-    return text.strip().lower() in ("1", "true", "yes", "on")
+def set_boot_order(devices: Sequence[ForeignDisk | ForeignNic]) -> None:
+    """Let the firmware try these devices, in this order."""
+    position = 1
+    for device in devices:
+        if "boot_order" not in device.options:
+            device.options["boot_order"] = position
+            position += 1
+
+
+def check_architecture(label: str, name: str) -> None:
+    """Raise ValidationError if the name of a platform, or the ID of an operating system, is not one for x86."""
+    if _OTHER_ARCHITECTURE.search(name.lower()):
+        raise ValidationError(
+            f"{label} describes a VM for {name[:60]!a}, but only VMs for x86 can be imported; create a template from "
+            "its disk on a host with that architecture."
+        )
 
 
 def check_count(label: str, noun: str, count: int) -> None:

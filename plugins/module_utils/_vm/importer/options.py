@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import uuid
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from typing import Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
@@ -17,10 +17,19 @@ from ..._core.text import printable
 from ..._domain.argument_spec import member_arguments
 from ..._domain.devices.disk import ROOT
 from ..devices.disks import DEFAULT_POOL
+from ..options.spec import check_vm_name
 from .model import ForeignNic, ForeignVm, Options
 from .spec import ImportSpec
 
 _CONNECTION = ("network", "bridge", "direct", "portgroup", "virtualport", "vlan")
+
+
+def name_for(spec: ImportSpec, vm: ForeignVm) -> str:
+    """Return the name of the new VM. Raise ValidationError if it is that of the source, and cannot be used."""
+    try:
+        return spec.name or check_vm_name(vm.name)
+    except ValidationError as error:
+        raise ValidationError(f"The source has the name {vm.name[:60]!a}, which cannot be used; set name.") from error
 
 
 def vm_options(spec: ImportSpec, name: str, vm: ForeignVm, has_network: Callable[[str], bool]) -> Options:
@@ -29,9 +38,6 @@ def vm_options(spec: ImportSpec, name: str, vm: ForeignVm, has_network: Callable
     options: Options = {"name": name, **vm.options, **spec.assigned, **devices}
     if not spec.keeps_identity or "uuid" not in options:
         options["uuid"] = str(uuid.uuid4())
-    if options.get("machine", "q35") == "q35":
-        for disk in (disk for disk in options["disks"] if disk.get("bus") == "ide"):
-            disk["bus"] = "sata"
     return options
 
 
@@ -39,7 +45,7 @@ def _disks(spec: ImportSpec, vm: ForeignVm) -> list[Options]:
     """The disk that boots is called root, and the others are numbered by their position."""
     disks = [dict(disk.options) for disk in vm.disks]
     booting = sorted((disk for disk in disks if "boot_order" in disk), key=lambda disk: disk["boot_order"])
-    if not booting and "boot" not in vm.options:
+    if disks and not booting and "boot" not in vm.options:
         disks[0]["boot_order"] = 1 + max((nic.options.get("boot_order", 0) for nic in vm.nics), default=0)
     for position, (disk, foreign) in enumerate(zip(disks, vm.disks), 1):
         disk.setdefault("name", ROOT if disk is [*booting, *disks][0] else f"disk{position}")
@@ -72,14 +78,9 @@ def _nic(spec: ImportSpec, nic: ForeignNic, position: int, has_network: Callable
 
 
 def with_models(options: Options, bus: str, model: str) -> Options:
-    """Return the options of a converted guest, which has the machine type of new VMs and these devices."""
-
-    def changed(devices: Sequence[Options], key: str, value: str, *removed: str) -> list[Options]:
-        return [{**{k: v for k, v in device.items() if k not in removed}, key: value} for device in devices]
-
-    kept = {key: value for key, value in options.items() if key not in ("machine", "controllers")}
-    disks = changed(options["disks"], "bus", bus, "target", "rotation_rate", "serial", "readonly")
-    return {**kept, "disks": disks, "nics": changed(options["nics"], "model", model)}
+    """Return the options of a converted guest, which has these devices."""
+    disks = [{**disk, "bus": bus} for disk in options["disks"]]
+    return {**options, "disks": disks, "nics": [{**nic, "model": model} for nic in options["nics"]]}
 
 
 def validated(options: Options) -> dict[str, Any]:

@@ -1,176 +1,270 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read an OVF descriptor (DMTF DSP0243). ovf_vendors.py adds what VMware, VirtualBox, and oVirt store beside it."""
+"""Read the VM in an OVF descriptor, with the extensions of VMware. ovirt.py and virtualbox.py read theirs."""
 
 from __future__ import annotations
 
-import re
 from dataclasses import replace
-from typing import Any
 
 from ..._core.errors import ValidationError
 from ..._core.units import MIB, format_size
 from ..._storage.image import ova
-from ..._storage.image.ova import attribute
-from . import ovf_vendors
-from .files import Files, Folder
+from . import ovirt, virtualbox
+from .files import Files
 from .model import (
     MAX_MEBIBYTES,
     MAX_VCPUS,
     ForeignDisk,
     ForeignNic,
     ForeignVm,
+    Options,
+    check_architecture,
     check_count,
-    invalid,
-    is_true,
     mac_option,
     number,
+    set_boot_order,
 )
-from .ovf_vendors import Item
+from .ovf_descriptor import (
+    CPU,
+    DISKS,
+    IDE,
+    MEMORY,
+    NIC,
+    OTHER_STORAGE,
+    SCSI,
+    Descriptor,
+    resource_of,
+    size_in_bytes,
+    type_of,
+)
+from .settings import Harmless, Setting
 
-# Resource types of CIM_ResourceAllocationSettingData.
-_CPU, _MEMORY, _IDE, _SCSI, _NIC, _OTHER_STORAGE = "3", "4", "5", "6", "10", "20"
-_DISKS = ("17", "31")
-_UNITS = re.compile(r"byte(?:\*(2|10)\^([0-9]{1,2}))?|([kmgt])(?:ilo|ega|iga|era|i)?b(?:ytes?)?")
-_NIC_MODELS = {"e1000e": "e1000e", "vmxnet3": "vmxnet3", "pcnet32": "pcnet", "virtio": "virtio", "virtio-net": "virtio"}
+_NIC_MODELS = {
+    "virtio": "virtio",
+    "virtio-net": "virtio",
+    "vmxnet3": "vmxnet3",
+    "e1000e": "e1000e",
+    "e1000": "e1000",
+    "pcnet32": "pcnet",
+}
+_COMPRESSIONS = {"gzip": True, "identity": False}
+# Texts for people, the bookkeeping of the programs, and values that are the same in a new VM.
+_HARMLESS = """
+    info required lang msgid schemalocation envelope/version envelope/buildid strings network/name network/description
+    virtualsystemcollection/id virtualsystemcollection/name productsection/class productsection/instance
+    productsection/product* productsection/vendor* productsection/*version productsection/appurl productsection/category
+    productsection/icon transport operatingsystemsection/id operatingsystemsection/version
+    operatingsystemsection/description system/elementname system/instanceid system/virtualsystemidentifier
+    file/size file/chunksize disk/format disk/populatedsize disk/uuid disk/capacityallocationunits
+    *item/caption *item/description *item/allocationunits *item/bound=normal *item/busnumber *item/reservation=0
+    *item/limit=-1 *item/limit=0 *item/weight=0 *item/automaticallocation=1 slotinfo.pcislotnumber connectable.*
+    nvram powerOpInfo.* tools.after* tools.before* tools.toolsUpgradePolicy virtualHW.productCompatibility
+    tools.syncTimeWithHost=0 *HotAddEnabled=0 *HotRemoveEnabled=0 *HotPlugEnabled=0 nestedHVEnabled=0 vPMCEnabled=0
+    sevEnabled=0 flags.vbsEnabled=0 flags.vvtdEnabled=0 virtualICH7MPresent=0 virtualSMCPresent=0 sgxInfo.epcSize=0
+    sgxInfo.flcMode simultaneousThreads=1 wakeOnLanEnabled=0 uptCompatibilityEnabled=0 backing.writeThrough=0
+    guestReadOnly=0 sharesLevel=normal bootOptions.efiSecureBootEnabled=0
+"""
 
 
 def read_ovf(files: Files, name: str) -> ForeignVm:
     """Return the VM in a descriptor."""
-    # A directory can have several appliances.
-    manifests = [mf for mf in files.ending_with(".mf") if not isinstance(files, Folder) or mf[:-3] == name[:-4]]
-    return _Reader(files, name, ova.read_manifest(files, manifests)).read()
+    return _Reader(Descriptor(files, name)).read()
 
 
-def _bytes(label: str, setting: str, amount: str, unit: str) -> int:
-    found = _UNITS.fullmatch("".join(unit.lower().split()))
-    if not found:
-        raise invalid(label, f"the unit of {setting}", unit, "a unit such as byte * 2^20")
-    factor = 1024 ** ("kmgt".index(found[3]) + 1) if found[3] else int(found[1] or 1) ** int(found[2] or 0)
-    return int(number(label, setting, amount, 2**60 // factor) * factor)
+def _is_controller(item: Setting) -> bool:
+    """In oVirt, a video card has the type of other controllers. In VMware, an NVDIMM has."""
+    is_device = item.has("HostResource") or item.has("VirtualQuantity") or item.has("Device")
+    return type_of(item) in (IDE, SCSI, OTHER_STORAGE) and not is_device
 
 
 class _Reader:
-    def __init__(self, files: Files, name: str, manifest: ova.Manifest) -> None:
-        self._files, self._name, self._manifest, self._label = files, name, manifest, files.label
-        self._tree = ova.read_descriptor(files, manifest, name)
-        systems = list(self._tree.iter("{*}VirtualSystem"))
-        if len(systems) != 1:
-            raise ValidationError(f"{files.label} describes {len(systems)} VMs; export exactly one VM as an OVA.")
-        self._system = systems[0]
-        self._items = self._read_items()
-        self._controllers = {item["instanceid"]: item for item in self._of_type(_IDE, _SCSI, _OTHER_STORAGE)}
-        self._disks = {attribute(node, "diskId"): node for node in self._tree.iter("{*}Disk")}
-        self._references = {attribute(node, "id"): node for node in self._tree.iter("{*}File")}
-
-    def _read_items(self) -> list[Item]:
-        """Return the devices of the first hardware section, in the default one of the appliance's configurations."""
-        offered = list(self._tree.iterfind("{*}DeploymentOptionSection/{*}Configuration"))
-        default = [*(node for node in offered if is_true(attribute(node, "default"))), *offered][:1]
-        chosen = {attribute(node, "id") for node in default}
-        nodes = self._system.xpath("*[local-name()='VirtualHardwareSection'][1]/*[*[local-name()='ResourceType']]")
-        return [
-            Item(node)
-            for node in nodes
-            if attribute(node, "bound") in ("", "normal")
-            and (not attribute(node, "configuration") or chosen & set(attribute(node, "configuration").split()))
-        ]
-
-    def _of_type(self, *types: str) -> list[Item]:
-        return [item for item in self._items if item["resourcetype"] in types]
+    def __init__(self, ovf: Descriptor) -> None:
+        self._ovf, self._label = ovf, ovf.label
+        identifier = ovf.system.text("id")
+        self._vm = ForeignVm(ovf.system.text("Name") or identifier)
+        self._controllers = {item.text("InstanceID"): item for item in ovf.items if _is_controller(item)}
+        self._family = ovf.hardware.one("System").text("VirtualSystemType")
+        self._is_ovirt = ovirt.has_written(ovf, self._family)
 
     def read(self) -> ForeignVm:
-        system, label = self._system, self._label
-        vm = ForeignVm((system.findtext("{*}Name") or attribute(system, "id")).strip())
-        for item in self._of_type(_CPU):
-            cores = item["corespersocket"] or item["cpu_per_socket"] or "0"
-            vm.set_cpus(
-                number(label, "the number of CPUs", item["virtualquantity"], MAX_VCPUS),
-                number(label, "the number of cores", cores, MAX_VCPUS, 0),
-                number(label, "the number of threads", item["threads_per_cpu"] or "1", MAX_VCPUS),
-            )
-        for item in self._of_type(_MEMORY):
-            size = _bytes(label, "the memory", item["virtualquantity"], item["allocationunits"] or "MiB")
-            vm.options["memory"] = format_size(
-                number(label, "the memory in MiB", str(size // MIB), MAX_MEBIBYTES) * MIB
-            )
-        for item in self._of_type(_CPU, _MEMORY):
-            for key in ("reservation", "limit", "weight"):
-                if item[key] not in ("", "0", "-1"):
-                    vm.drop(f"{key} of {'CPUs' if item['resourcetype'] == _CPU else 'memory'}")
-        firmware = ova.firmware_of(self._tree)
-        vm.set_firmware(bool(firmware), firmware == ova.SECURE_BOOT)
-        vm.set_description(system.findtext("{*}AnnotationSection/{*}Annotation") or "")
-        disks, nics = self._disk_items(), self._of_type(_NIC)
-        check_count(label, "NICs", len(nics))
-        vm.disks, vm.nics = [self._disk(vm, item) for item in disks], [self._nic(item) for item in nics]
-        known = (_CPU, _MEMORY, _NIC, *_DISKS, _IDE, _SCSI, _OTHER_STORAGE)
-        others = [item for item in self._items if item["resourcetype"] not in known or item["type"] == "video"]
-        described = [(item, self._disks[_disk_id(item)]) for item in disks]
-        ovf_vendors.complete(vm, label, system, ovf_vendors.Devices(described, nics, others))
-        for unused in self._disks.keys() - set(map(_disk_id, disks)):
-            vm.drop(f"disk {unused}", "it is not attached")
+        ovf, vm = self._ovf, self._vm
+        is_windows = self._is_windows()
+        self._read_cpus(is_windows)
+        self._read_memory()
+        vm.set_clock(is_windows)
+        vm.set_description(ovf.system.one("AnnotationSection").text("Annotation"))
+        disks, nics = self._disk_items(), self._nic_items()
+        vm.disks, vm.nics = [self._disk(item) for item in disks], [self._nic(item) for item in nics]
+        self._read_vmware([*disks, *nics])
+        harmless = _HARMLESS
+        if self._is_ovirt:
+            ovirt.complete(vm, ovf, disks, nics)
+            harmless += ovirt.HARMLESS
+        elif ovf.system.has("Machine"):
+            virtualbox.complete(vm, ovf.system.one("Machine"), is_windows)
+            harmless += virtualbox.HARMLESS
+        else:
+            vm.convert = "vmx-" in self._family
+        self._drop_devices()
+        self._drop_disks()
+        for name in ovf.other_configurations:
+            vm.drop(f"configuration {name}", "the VM gets the default one")
         if vm.options.get("firmware") == "efi":
             vm.drop_variables()
+        vm.drop_all(ovf.root.unused(Harmless(harmless)))
         return vm
 
-    def _disk_items(self) -> list[Item]:
-        """Return the disks in the order of their controllers and ports."""
-        items = self._of_type(*_DISKS)
-        check_count(self._label, "disks", len(items))
-        types = [self._controller(item)["resourcetype"] for item in items]
+    def _is_windows(self) -> bool:
+        section = self._ovf.system.one("OperatingSystemSection")
+        identifiers = [setting.value for setting in section.every("osType")]
+        for name in [*identifiers, *([section.peek("Description")] if self._is_ovirt else [])]:
+            check_architecture(self._label, name)
+        words = [*identifiers, section.peek("Description")]
+        return any("windows" in word.lower() or word.lower().startswith("win") for word in words)
 
-        def position(item: Item) -> tuple[int, str, str]:
+    def _read_cpus(self, is_windows: bool) -> None:
+        """Unless it says otherwise, VMware gives each CPU a socket. Desktop editions of Windows use at most two."""
+        for item in self._ovf.of_type(CPU)[:1]:
+            cores = item.number("CoresPerSocket", 0, MAX_VCPUS, 0) or item.number("cpu_per_socket", 0, MAX_VCPUS, 0)
+            cores = cores or self._ovf.hardware.number("cpuid.coresPerSocket", 0, MAX_VCPUS, 0)
+            threads = item.number("threads_per_cpu", 1, MAX_VCPUS)
+            total = item.number("num_of_sockets", 1, MAX_VCPUS) * (cores or 1) * threads
+            count = item.number("VirtualQuantity", total, MAX_VCPUS)
+            has_one_socket = "virtualbox" in self._family or (is_windows and "vmx-" not in self._family)
+            self._vm.set_cpus(count, cores or (count if has_one_socket else 0), threads)
+
+    def _read_memory(self) -> None:
+        for item in self._ovf.of_type(MEMORY)[:1]:
+            amount, unit = item.text("VirtualQuantity"), item.text("AllocationUnits") or "MiB"
+            size = size_in_bytes(self._label, "the memory", amount, unit)
+            mebibytes = number(self._label, "the memory in MiB", str(size // MIB), MAX_MEBIBYTES)
+            self._vm.options["memory"] = format_size(mebibytes * MIB)
+
+    def _disk_items(self) -> list[Setting]:
+        """Return the disks in the order of their controllers and ports."""
+        items = self._ovf.of_type(*DISKS)
+        if self._is_ovirt:
+            items = ovirt.without_snapshots(items)
+        check_count(self._label, "disks", len(items))
+        types = [type_of(self._controller(item)) for item in items]
+
+        def position(item: Setting) -> tuple[int, str, str]:
             parent = self._controller(item)
-            return types.index(parent["resourcetype"]), parent["address"].zfill(9), item["addressonparent"].zfill(9)
+            return types.index(type_of(parent)), parent.text("Address").zfill(9), item.text("AddressOnParent").zfill(9)
 
         return sorted(items, key=position)
 
-    def _controller(self, item: Item) -> Item:
-        return self._controllers.get(item["parent"]) or Item(None)
+    def _nic_items(self) -> list[Setting]:
+        """Return the NICs in the order of their slots. Those without one follow."""
+        items = self._ovf.of_type(NIC)
+        check_count(self._label, "NICs", len(items))
+        return sorted(items, key=lambda item: item.number("AddressOnParent", 2**32, 2**32, 0))
 
-    def _disk(self, vm: ForeignVm, item: Item) -> ForeignDisk:
-        name, label = _disk_id(item), self._label
-        node = self._disks.get(name)
-        if node is None:
-            raise invalid(label, "the image of a disk", item["hostresource"], "a disk of the DiskSection")
-        if attribute(node, "parentRef"):
-            raise ValidationError(f"{label}: disk {name[:60]!a} is based on another disk; export it without snapshots.")
-        disk = ForeignDisk(name, [], options={"bus": self._bus(vm, self._controller(item))})
-        if attribute(node, "fileRef"):
-            self._add_image(disk, node)
-        if disk.is_packed or not disk.parts:
-            unit = attribute(node, "capacityAllocationUnits") or "byte"
-            disk.capacity = _bytes(label, "the capacity of a disk", attribute(node, "capacity"), unit)
+    def _controller(self, item: Setting) -> Setting:
+        return self._controllers.get(item.text("Parent")) or Setting(self._label)
+
+    def _disk(self, item: Setting) -> ForeignDisk:
+        ovf = self._ovf
+        described = ovf.disk_of(item)
+        described.title = item.title
+        disk = ovirt.volume(ovf, described) if self._is_ovirt and ovirt.is_volume(described) else self._image(described)
+        disk.name = described.text("diskId")
+        disk.options = {"bus": self._bus(self._controller(item))}
+        # oVirt rounds the capacity up.
+        if disk.is_packed or not disk.parts or (described.peek("capacity").strip("0") and not self._is_ovirt):
+            disk.capacity = ovf.capacity(described)
         return disk
 
-    def _add_image(self, disk: ForeignDisk, node: Any) -> None:
-        file = self._references.get(attribute(node, "fileRef"))
-        names = [] if file is None else ova.file_names(self._files, self._name, file)
-        if not names:
-            wanted = attribute(node, "fileRef") if file is None else attribute(file, "href")
+    def _image(self, described: Setting) -> ForeignDisk:
+        ovf, disk, wanted = self._ovf, ForeignDisk("", []), described.text("fileRef")
+        if described.text("parentRef"):
+            raise ValidationError(
+                f"{self._label}: disk {described.text('diskId')[:60]!a} is based on another disk; export it without "
+                "snapshots."
+            )
+        if not wanted:
+            return disk
+        file = ovf.references.get(wanted)
+        names = [] if file is None else ova.file_names(ovf.files, ovf.name, file.element)
+        if file is None or not names:
+            wanted = wanted if file is None else file.text("href")
             raise ValidationError(f"{self._label} does not contain the disk {wanted[:80]!a}; copy the complete export.")
-        disk.parts = [replace(self._files.part(name), digest=self._manifest.get(name)) for name in names]
-        disk.is_gzipped = attribute(file, "compression") == "gzip" or disk.parts[0].read(0, 3) == b"\x1f\x8b\x08"
+        file.title = file.text("href")[:60]
+        disk.parts = [replace(ovf.files.part(name), digest=ovf.manifest.get(name)) for name in names]
+        is_declared = file.choice("compression", _COMPRESSIONS, False)
+        disk.is_gzipped = is_declared or disk.parts[0].read(0, 3) == b"\x1f\x8b\x08"
+        return disk
 
-    def _bus(self, vm: ForeignVm, controller: Item) -> str:
+    def _bus(self, controller: Setting) -> str:
         """Return the bus for a guest that is not converted. Most guests have a driver for SATA."""
-        kind, model = controller["resourcetype"], controller["resourcesubtype"].lower()
-        if kind == _IDE:
+        kind, model = type_of(controller), controller.text("ResourceSubType")
+        if kind == IDE:
             return "ide"
-        if "virtio" in model:
+        if "virtio" in model.lower():
             return "scsi"
-        if kind and "ahci" not in model:
-            vm.drop(f"disk controller {controller['resourcesubtype'] or controller.name}")
+        if kind and "ahci" not in model.lower():
+            self._vm.drop(f"disk controller {model or controller.title}")
         return "sata"
 
-    def _nic(self, item: Item) -> ForeignNic:
-        options = {"model": _NIC_MODELS.get(item["resourcesubtype"].lower(), "e1000")}
-        options.update(mac_option(self._label, item["macaddress"] or item["address"]))
-        is_down = "false" in (item["linked"].lower(), item["automaticallocation"].lower(), item["isplugged"].lower())
-        return ForeignNic(item["connection"], {**options, **({"link": False} if is_down else {})})
+    def _nic(self, item: Setting) -> ForeignNic:
+        """The subtype can offer several models."""
+        offered = item.text("ResourceSubType").lower().split()
+        if self._is_ovirt:
+            models, address = [ovirt.nic_model(self._vm, item)], item.text("MACAddress")
+        else:
+            models = [model for name, model in _NIC_MODELS.items() if name in offered]
+            address = item.text("MACAddress") or item.text("Address")
+        if offered and not models:
+            self._vm.drop(f"model of {item.title}", "it is now e1000")
+        options: Options = {"model": [*models, "e1000"][0], **mac_option(self._label, address)}
+        switches = [item.flag(name, True) for name in ("Linked", "AutomaticAllocation", "IsPlugged")]
+        if not all(switches):
+            options["link"] = False
+        return ForeignNic(item.text("Connection"), options)
 
+    def _read_vmware(self, items: list[Setting]) -> None:
+        """`items` are those of the disks and the NICs. Appliances of other programs can have these settings too."""
+        vm, hardware = self._vm, self._ovf.hardware
+        if hardware.choice("firmware", {"bios": False, "efi": True}, False):
+            switches = [hardware.flag(key) for key in ("bootOptions.efiSecureBootEnabled", "uefi.secureBoot.enabled")]
+            vm.set_firmware(True, any(switches))
+        devices: list[ForeignDisk | ForeignNic] = [*vm.disks, *vm.nics]
+        by_id = {item.text("InstanceID"): device for item, device in zip(items, devices)}
+        order = []
+        for entry in self._ovf.system.every("BootOrderSection"):
+            kind, device = entry.text("type"), by_id.get(entry.text("instanceId"))
+            if device:
+                order.append(device)
+            else:
+                vm.drop(f"boot from {kind or 'a device'}", "the VM does not get that device")
+        set_boot_order(order)
 
-def _disk_id(item: Item) -> str:
-    return item["hostresource"].rpartition("/")[2]
+    def _drop_devices(self) -> None:
+        """List the items that the VM does not get. Controllers only count with their disks."""
+        vm = self._vm
+        for item in self._ovf.items:
+            if _is_controller(item):
+                item.one("Address")
+                item.one("ResourceSubType")
+            elif type_of(item) not in (CPU, MEMORY, NIC, *DISKS):
+                item.settle()
+                if "tpm" in (item.peek("Type"), item.peek("ResourceSubType")[-3:]):
+                    vm.add_tpm()
+                elif item.peek("Type") not in ovirt.STANDARD_DEVICES:
+                    vm.drop(item.title)
+
+    def _drop_disks(self) -> None:
+        """List the disks that no item has. The disks and the files that are in use have a title."""
+        ovf, vm = self._ovf, self._vm
+        attached = set(map(resource_of, ovf.of_type(*DISKS)))
+        for name, described in ovf.disks.items():
+            if described.title:
+                continue
+            described.settle()
+            if name not in attached:
+                vm.drop(f"disk {name}", "it is a LUN" if described.has("lun_id") else "it is not attached")
+        # These belong to the devices above, or to snapshots.
+        for file in ovf.references.values():
+            if not file.title:
+                file.settle()

@@ -32,7 +32,7 @@ from ..options.recommended import record_system
 from ..options.spec import VmSpec
 from . import v2v
 from .changes import CompleteImport, ImportDisk, Run
-from .device_models import device_names, replace_missing
+from .device_models import device_names, drop_for_conversion, fit_buses, replace_missing
 from .images import Image, check_capacity, open_image
 from .model import ForeignDisk, ForeignVm, Options
 from .options import validated, vm_options, with_models
@@ -67,13 +67,19 @@ class ImportPlanner:
         if "os" in vm.options and not context.known_system(vm.options["os"]):
             vm.drop("os", f"libosinfo on this host does not know {vm.options.pop('os')}")
         converts = vm.convert if spec.convert is None else spec.convert
-        if not converts:
+        if converts:
+            drop_for_conversion(vm)
+        else:
             replace_missing(vm, device_names(host, context.platform("auto", vm.options.get("arch", "")).emulator))
+            fit_buses(vm)
         options = vm_options(spec, self._name, vm, lambda name: name in host.network_names())
         self._check_identity(options, context)
         if converts:
             v2v.require_program(v2v.FETCH if spec.scheme else v2v.IN_PLACE)
         images = [self._add_size(disk, wanted, context) for disk, wanted in zip(vm.disks, options["disks"])]
+        for disk, image in zip(vm.disks, images):
+            if image and disk.capacity > image.capacity:
+                vm.drop(f"capacity of disk {disk.name}", "it has the smaller size of its image; raise its size")
         steps = self._creation(with_models(options, "virtio", "virtio") if converts else options, context)
         volumes = [step for step in steps if isinstance(step, CreateVolume)]
         fills = [self._fill(*arguments, context) for arguments in zip(vm.disks, images, volumes)]
@@ -141,7 +147,7 @@ class ImportPlanner:
         if not disk.parts:
             return Placeholder(volume.pool, volume.name, volume.capacity) if self._spec.scheme else volume
         pool_type = context.pool_type(volume.pool)
-        allocated = min(volume.capacity, sum(part.allocated for part in disk.parts))
+        allocated = min(volume.capacity, sum(part.allocated for part in disk.files))
         need = volume.capacity if pool_type and pool_type.preallocated else allocated
         return ImportDisk(self._name, disk, image, volume, need, self._run)
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+from collections import Counter
 from collections.abc import Mapping
 from contextlib import ExitStack
 from typing import Any
@@ -17,16 +18,18 @@ from ..._core.module import Result
 from ..._core.plan import Plan
 from ..._core.resource_module import single_result
 from ..._domain.metadata import read_metadata
+from ..._storage.contents.state import pool_free
 from ..context.plan_context import PlanContext
 from ..current import journal
 from ..current.facts import vm_facts
 from ..current.state import VmState, config_of, require_domain
 from ..lifecycle.resource import converge_vms
-from ..options.spec import VmSpec, check_vm_name
+from ..options.spec import VmSpec
 from .changes import Run
 from .firmware import read_state
 from .model import ForeignVm
 from .native_xml import drop_lost_xml
+from .options import name_for
 from .plan import ImportPlanner
 from .source import location_of, read_source
 from .spec import ImportSpec
@@ -44,7 +47,7 @@ def import_vm(host: Hypervisor, spec: ImportSpec, run: Run, dry_run: bool, diff:
     planned: list[Any] = []
     with ExitStack() as stack:
         vm, origin = _read(host, spec, stack)
-        name = spec.name or _own_name(vm)
+        name = name_for(spec, vm)
         _check_origin(host, name, origin)
         read_state(host, vm, stack)
 
@@ -74,7 +77,14 @@ def import_vm(host: Hypervisor, spec: ImportSpec, run: Run, dry_run: bool, diff:
         from .usage import usage_of
 
         result["usage"] = usage_of(host, name, outcome.plan.changes if dry_run else ())
-    return {**result, "entry": entry, "dropped": dropped}
+    return {**result, "entry": entry, "dropped": dropped, "space": _space(host, outcome.plan)}
+
+
+def _space(host: Hypervisor, plan: Plan) -> list[dict[str, Any]]:
+    needs: Counter[str] = Counter()
+    for room in (change.room for change in plan.changes if change.room):
+        needs[room.pool] += room.now
+    return [{"pool": pool, "needed": needs[pool], "free": pool_free(host, pool)} for pool in sorted(needs)]
 
 
 def _read(host: Hypervisor, spec: ImportSpec, stack: ExitStack) -> tuple[ForeignVm, dict[str, str]]:
@@ -89,13 +99,6 @@ def _read(host: Hypervisor, spec: ImportSpec, stack: ExitStack) -> tuple[Foreign
         if record and record.get("imported_from", {}).get("location") == origin["location"]:
             return ForeignVm(name), origin
     return read_remote(host, spec) if spec.scheme else read_source(spec, stack)[0], origin
-
-
-def _own_name(vm: ForeignVm) -> str:
-    try:
-        return check_vm_name(vm.name)
-    except ValidationError as error:
-        raise ValidationError(f"The source has the name {vm.name[:60]!a}, which cannot be used; set name.") from error
 
 
 def _record(host: Hypervisor, name: str) -> Mapping[str, Any] | None:

@@ -12,12 +12,14 @@ from contextlib import ExitStack
 from typing import NamedTuple
 
 from ..._core.errors import ValidationError
+from ..._core.text import printable
 from ..._storage.image.formats import COMPRESSED_FORMATS, OVA, image_format
 from ..._storage.image.image import HEADER_BYTES
 from .files import Files, Folder, Part, Tar, readable
-from .model import ForeignVm
+from .model import ForeignDisk, ForeignVm
 from .native import read_native
 from .ovf import read_ovf
+from .ovirt import IN_DOMAIN
 from .proxmox import read_proxmox
 from .spec import ImportSpec
 from .vmx import read_vmx
@@ -50,23 +52,43 @@ def read_source(spec: ImportSpec, stack: ExitStack) -> tuple[ForeignVm, str]:
     formats = [key for key, reader in READERS.items() if name.lower().endswith(reader.suffix)]
     if spec.format == "auto" and not formats:
         raise ValidationError(
-            f"{spec.src} is not an OVA, and its name does not end with {_suffixes('auto', ' or ')}; correct src, or "
-            "set format. To use a single disk, create a template from it."
+            f"{spec.src} is not an OVA, and its name does not end with {' or '.join(suffixes_of('auto'))}; correct "
+            "src, or set format. To use a single disk, create a template from it."
         )
     vm = READERS[formats[0] if spec.format == "auto" else spec.format].read(files, name, spec)
-    images = [(part.size, part.modified) for disk in vm.disks for part in disk.parts]
+    _check_distinct(vm)
+    images = [(part.size, part.modified) for disk in vm.disks for part in disk.files]
     return vm, hashlib.sha256(files.read(name) + repr(images).encode()).hexdigest()[:32]
 
 
-def _suffixes(source_format: str, separator: str) -> str:
-    return separator.join(reader.suffix for key, reader in READERS.items() if source_format in ("auto", key))
+def _check_distinct(vm: ForeignVm) -> None:
+    """Raise ValidationError if two disks would get the same content. In Proxmox, each storage numbers its volumes."""
+    owners: dict[tuple[int, int, int], ForeignDisk] = {}
+    for disk in (disk for disk in (*vm.disks, *vm.state_images.values()) if disk.parts):
+        part = disk.parts[0]
+        status = os.fstat(part.descriptor)
+        first = owners.setdefault((status.st_dev, status.st_ino, part.offset), disk)
+        if first is disk:
+            continue
+        cure = "correct the file of the VM"
+        if first.storage != disk.storage:
+            cure = f"set a directory for '{first.storage}' and one for '{disk.storage}' in storages"
+        names = printable(f"{first.name[:60]} and {disk.name[:60]}")
+        raise ValidationError(f"{part.label} would be the image of both {names}; {cure}.")
+
+
+def suffixes_of(source_format: str) -> list[str]:
+    """Return how the names of descriptors in a format end."""
+    return [reader.suffix for key, reader in READERS.items() if source_format in ("auto", key)]
 
 
 def _open(location: str, source_format: str, stack: ExitStack) -> tuple[Files, str]:
     """Return the files of the VM, and the name of its descriptor. Only the path that the user has set can be a link."""
-    path, suffixes = os.path.realpath(location), _suffixes(source_format, " ").split()
+    path, suffixes = os.path.realpath(location), suffixes_of(source_format)
     with readable(location):
         os.stat(path)
+    if in_domain := IN_DOMAIN.fullmatch(path):
+        return Folder(os.path.normpath(in_domain[1]), stack), in_domain[2]
     folder = Folder(path if os.path.isdir(path) else os.path.dirname(path), stack)
     name = _only(folder, [*suffixes, ".ova"]) if os.path.isdir(path) else os.path.basename(path)
     whole = folder.part(name)
@@ -79,7 +101,9 @@ def _open(location: str, source_format: str, stack: ExitStack) -> tuple[Files, s
 def _only(files: Files, suffixes: list[str]) -> str:
     names = files.ending_with(*suffixes)
     if len(names) != 1:
-        cure = "set src to the file of the VM" if isinstance(files, Folder) else files.cure
+        cure = files.cure
+        if isinstance(files, Folder):
+            cure = "set src to the file of one VM, or use the playbook import for many"
         raise ValidationError(f"{files.label} has {len(names)} files that end with {' or '.join(suffixes)}; {cure}.")
     return names[0]
 

@@ -42,7 +42,14 @@ def import_options() -> dict[str, Any]:
         "guest": {"type": "str"},
         "password": {"type": "str", "no_log": True},
         "input_options": {"type": "dict", "default": {}},
-        "cluster_macs": {"type": "dict", "options": {"owners": {"type": "dict", "default": {}}}},
+        "cluster_macs": {
+            "type": "dict",
+            "options": {
+                "owners": {"type": "dict", "default": {}},
+                "position": {"type": "int", "default": 0},
+                "hosts": {"type": "int", "default": 1},
+            },
+        },
         "usage": {"type": "bool", "default": False},
     }
 
@@ -101,6 +108,12 @@ class ImportSpec:
             {key: params[key] for key in ("project", "owner") if params[key]},
             params["usage"],
         )
+
+
+def spec_of(options: Mapping[str, Any]) -> ImportSpec:
+    """Return the specification for some of the options of kvm_import, which have their types."""
+    defaults = {name: option.get("default") for name, option in import_options().items()}
+    return ImportSpec.from_params({**defaults, "timeout": ImportSpec.timeout, **options})
 
 
 def _scheme(src: str, params: Mapping[str, Any]) -> str:

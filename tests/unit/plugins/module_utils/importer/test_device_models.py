@@ -32,6 +32,22 @@ def test_only_missing_models_are_replaced(code, listed, expected):
 
     devices = device_models.device_names(Hypervisor(None, "", lambda _command: (code, listed, "")), "qemu-kvm")
     device_models.replace_missing(vm, devices)
+    device_models.fit_buses(vm)
 
     models = [nic.options["model"] for nic in vm.nics]
     assert (models, vm.disks[0].options["bus"], len(vm.options["controllers"]), len(vm.dropped)) == expected
+
+
+@pytest.mark.parametrize(("options", "machine", "bus"), [({}, "pc", "ide"), ({"secure_boot": True}, None, "sata")])
+def test_ide_needs_the_older_machine_type(options, machine, bus):
+    vm = ForeignVm("web", dict(options), [ForeignDisk("ide0", [], options={"bus": "ide"})])
+    device_models.fit_buses(vm)
+    assert (vm.options.get("machine"), vm.disks[0].options["bus"], bool(vm.dropped)) == (machine, bus, bus == "sata")
+
+
+def test_what_a_conversion_replaces_is_listed():
+    vm = ForeignVm("web", {"machine": "pc"}, [ForeignDisk("scsi0", [], options={**DISK, "serial": "a"})])
+    device_models.drop_for_conversion(vm)
+    assert (vm.options, vm.disks[0].options) == ({}, {"bus": "scsi"})
+    expected = ["models of disks and NICs", "machine type", "serial of a disk", "readonly of a disk"]
+    assert [text.partition(" (")[0] for text in vm.dropped] == expected

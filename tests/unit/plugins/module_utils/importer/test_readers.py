@@ -1,44 +1,15 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The readers of other platforms. The disks are only opened, so they are small stand-ins."""
+"""The readers of other platforms."""
 
 from __future__ import annotations
 
-from contextlib import ExitStack
-
 import pytest
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.importer.source import read_source
-from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.importer.spec import ImportSpec
 
 from tests.integration.support import foreign
-
-SIZES = [1024, 1024]
-SOURCES = {
-    "vmware": ("vm.ovf", foreign.vmware_ovf("web", 64, SIZES), ["web-disk1.vmdk", "web-disk2.vmdk"]),
-    "virtualbox": ("vm.ovf", foreign.virtualbox_ovf("web", 64, SIZES), ["web-disk001.vmdk", "web-disk002.vmdk"]),
-    "ovirt": ("vm.ovf", foreign.ovirt_ovf("web", 64, SIZES), foreign.OVIRT_IMAGES),
-    "vmx": ("vm.vmx", foreign.vmx("web", 64), ["web-flat.vmdk", "web_1.vmdk"]),
-    "proxmox": ("100.conf", foreign.proxmox_conf("web", 64), ["vm-100-disk-0.qcow2", "vm-100-disk-1"]),
-}
-
-
-def write(tmp_path, source, old="", new=""):
-    name, text, disks = SOURCES[source]
-    folder = tmp_path / "source"
-    folder.mkdir()
-    (tmp_path / "outside.vmdk").write_bytes(b"KDMV")
-    (folder / name).write_text(text.replace(old, new))
-    (folder / "web.vmdk").write_text(foreign.flat_vmdk("web-flat.vmdk", 1024).replace(old, new))
-    for disk in disks:
-        (folder / disk).write_bytes(b"KDMV".ljust(1024))
-    return folder
-
-
-def read(folder):
-    with ExitStack() as stack:
-        return read_source(ImportSpec(str(folder)), stack)[0]
+from tests.unit.plugins.module_utils.importer.sources import SOURCES, read, write
 
 
 @pytest.mark.parametrize(
@@ -106,6 +77,26 @@ def test_files_of_proxmox_volumes(tmp_path, volume, file):
         ("vmx", " VMFS ", " VMFSRDM ", "flat or sparse extents"),
         ("proxmox", "local-lvm:vm-100-disk-1", "local:../vm-100-disk-1", "must be a volume"),
         ("proxmox", "cores: 2", "cores: many", "must be a number"),
+        ("proxmox", "numa: 0", "bios: coreboot", "bios is 'coreboot', but must be one of seabios, ovmf"),
+        ("proxmox", "numa: 0", "machine: virt", "must be pc or q35"),
+        ("proxmox", "local-lvm:vm-100-disk-1", "local-lvm:vm-100-disk-9,backup=0", "is not in"),
+        ("proxmox", "local-lvm:vm-100-disk-1", "tank:100/vm-100-disk-0.qcow2", "one for 'tank' in storages"),
+        ("vmx", '"web_1.vmdk"', '"web.vmdk"', "image of both scsi0:0 and scsi0:1"),
+        ("vmx", '"UTF-8"', '"klingon"', "the encoding is 'klingon'"),
+        ("vmx", '"UTF-8"', '"US-ASCII"', "must be the encoding in which the file was saved"),
+        ("vmx", "debian11-64", "arm-debian11-64", "only VMs for x86"),
+        ("vmware", '"bios"', '"uefi"', "must be one of bios, efi"),
+        ("vmware", "ovf:/disk/vmdisk2", "ovf:/disk/vmdisk1", "image of both"),
+        ("virtualbox", "</Hardware>", '</Hardware><Platform architecture="ARM"/>', "only VMs for x86"),
+        ("export_domain", "rhel_8x64", "rhel_8_ppc64", "only VMs for x86"),
+        ("export_domain", "LEGALITY=LEGAL", "LEGALITY=ILLEGAL", "is incomplete"),
+        (
+            "export_domain",
+            "PUUID=00000000-0000-0000-0000-000000000000",
+            "PUUID=../../../../outside.vmdk",
+            "not in this",
+        ),
+        ("export_domain", "<rasd:Parent>7d2b", "<rasd:Parent>0d2b", "several newest volumes"),
     ],
 )
 def test_refused(tmp_path, source, old, new, message):
@@ -119,4 +110,40 @@ def test_link_is_refused(tmp_path, source):
     disk.unlink()
     disk.symlink_to(tmp_path / "outside.vmdk")
     with pytest.raises(ValidationError, match="through a link"):
-        read(disk.parent)
+        read(tmp_path / "source")
+
+
+@pytest.mark.parametrize(
+    ("line", "order"),
+    [
+        ("boot: order=net1;scsi1", [None, 2, None, 1]),
+        ("boot: cdn\nbootdisk: scsi1", [None, 1, 2, 3]),
+        ("boot: nc", [3, None, 1, 2]),
+    ],
+)
+def test_boot_order_of_proxmox(tmp_path, line, order):
+    vm = read(write(tmp_path, "proxmox", "boot: order=scsi0;ide2;net0", line))
+    assert [device.options.get("boot_order") for device in (*vm.disks, *vm.nics)] == order
+
+
+def test_unplugged_cpus_of_proxmox(tmp_path):
+    options = read(write(tmp_path, "proxmox", "sockets: 1", "sockets: 2\nvcpus: 3")).options
+    assert (options["vcpus"], options["vcpus_max"], options["cpu"]["topology"]["sockets"]) == (3, 4, 2)
+
+
+@pytest.mark.parametrize(("declared", "codec"), [("Shift_JIS", "cp932"), ("GBK", "gbk"), ("GBK", "utf-8-sig")])
+def test_encoding_of_vmware(tmp_path, declared, codec):
+    """In Shift JIS, the second byte of ポ is the character that begins an escape."""
+    folder = write(tmp_path, "vmx")
+    text = foreign.vmx("web", 64).replace("UTF-8", declared).replace('= "web"', '= "ポ41"').replace("é", "e")
+    (folder / "vm.vmx").write_bytes(text.encode(codec))
+    assert read(folder).name == "ポ41"
+
+
+def test_disk_that_names_its_file(tmp_path):
+    vm = read(write(tmp_path, "vmware", "ovf:/disk/vmdisk2", "ovf:/file/file2"))
+    assert vm.disks[1].parts[0].path.endswith("web-disk2.vmdk")
+
+
+def test_devices_that_share_an_id_by_mistake_are_kept(tmp_path):
+    assert len(read(write(tmp_path, "vmware", "InstanceID>9<", "InstanceID>8<")).nics) == 2
