@@ -1,6 +1,6 @@
 ---
-# Creates a VM from one of another platform, or from an export. docs/import.md describes the variables.
-- name: Import a VM from another platform
+# Creates VMs from those of another platform, or from exports. docs/import.md describes the variables.
+- name: Import VMs from another platform
   hosts: kvm_hosts
   gather_facts: false
   vars:
@@ -11,13 +11,18 @@
       run_once: true
       tags: [always]
 
-    - name: Compare the source with the VMs of all hosts
+    - name: Find the VMs, choose their hosts, and import them
       ansible.builtin.import_tasks: tasks/plan_and_apply.yml
       vars:
-        __kvm_planner: _jobs/imports.py:IMPORT
+        __kvm_planner: _jobs/imports/hosts.py:HOSTS
 
     - name: Update the rights of users
       ansible.builtin.import_tasks: tasks/access.yml
 
     - name: Summary
       ansible.builtin.import_tasks: tasks/summary.yml
+
+    - name: Report the VMs that were not imported
+      ansible.builtin.fail:
+        msg: "{{ __kvm_described.hosts[inventory_hostname].problems }}"
+      when: __kvm_described.hosts[inventory_hostname].problems | default([]) | length > 0

@@ -384,10 +384,14 @@ adopt:
 
 imports:
   kvm_import_src:
-    description: 'Playbook `import`: path of the source on the host, or a URL for virt-v2v.'
-    type: str
+    description: 'Playbook `import`: path of a source or of a directory on the host, a URL for virt-v2v, or a
+      [list](import-many.md#a-list-of-sources) of these.'
+    type: raw
+  kvm_import_select:
+    description: Names or patterns of the VMs to import from the sources. The default is all of them.
+    type: raw
   kvm_import_host:
-    description: Host that reads the source, and gets the VM. Required if there are several hosts.
+    description: Host that reads the source, and gets its VMs. By default, the VMs are placed on the hosts that can read it.
     type: str
   kvm_import_name:
     description: Name of the new VM. The default is its name in the source.
@@ -679,9 +683,10 @@ __awx_job_templates:
     survey:
       kvm_ha_maintenance: { question_name: Maintenance mode of the cluster, type: multiplechoice, choices: ["false", "true"] }
   import:
-    description: Import a VM from VMware, oVirt, VirtualBox, or Proxmox.
+    description: Import VMs from VMware, oVirt, VirtualBox, or Proxmox.
     survey:
-      kvm_import_src: { question_name: "Path of the source on the host, or URL of vCenter or ESXi", type: text, required: true }
+      kvm_import_src: { question_name: "Path of a source or a directory on the host, or URL of vCenter or ESXi", type: text, required: true }
+      kvm_import_select: { question_name: VMs of the directory (the default is all), type: text }
       kvm_import_host: *host
       kvm_import_name: { question_name: Name (the default is that in the source), type: text }
       kvm_import_networks: { question_name: "Networks, such as vmbr0=default, *=lan", type: text }

@@ -1,35 +1,44 @@
 ---
-- name: Import the VM
-  kvmops.datacenter.kvm_import:
-    src: "{{ __kvm_options.src }}"
-    name: "{{ __kvm_options.name | default(omit) }}"
-    format: "{{ kvm_import_format | default(omit, true) }}"
-    networks: "{{ __kvm_options.networks }}"
-    pool: "{{ __kvm_options.pool | default(omit) }}"
-    pools: "{{ __kvm_options.pools }}"
-    storages: "{{ __kvm_options.storages }}"
-    project: "{{ __kvm_options.project | default(omit) }}"
-    owner: "{{ __kvm_options.owner | default(omit) }}"
-    convert: "{{ __kvm_options.convert | default(omit) }}"
-    identity: "{{ __kvm_options.identity | default(omit) }}"
-    guest: "{{ __kvm_options.guest | default(omit) }}"
-    password: "{{ kvm_import_password | default(omit) }}"
-    input_options: "{{ __kvm_options.input_options }}"
-    cluster_macs: "{{ __kvm_options.cluster_macs }}"
-    timeout: "{{ __kvm_options.timeout | default(omit) }}"
-    trash_days: "{{ kvm_trash_days | default(omit) }}"
-    uri: "{{ kvm_uri | default(omit) }}"
-  register: __kvm_imported
-  vars:
-    __kvm_options: "{{ __kvm_plan.hosts[inventory_hostname].options }}"
+- name: Import as many VMs as possible
+  block:
+    - name: Import the VMs
+      kvmops.datacenter.kvm_import:
+        src: "{{ item.options.src }}"
+        name: "{{ item.options.name | default(omit) }}"
+        format: "{{ item.options.format }}"
+        networks: "{{ item.options.networks }}"
+        pool: "{{ item.options.pool | default(omit) }}"
+        pools: "{{ item.options.pools }}"
+        storages: "{{ item.options.storages }}"
+        project: "{{ item.options.project | default(omit) }}"
+        owner: "{{ item.options.owner | default(omit) }}"
+        convert: "{{ item.options.convert | default(omit) }}"
+        identity: "{{ item.options.identity }}"
+        guest: "{{ item.options.guest | default(omit) }}"
+        password: "{{ kvm_import_password | default(omit) }}"
+        input_options: "{{ item.options.input_options }}"
+        cluster_macs: "{{ __kvm_plan.hosts[inventory_hostname].cluster_macs }}"
+        timeout: "{{ item.options.timeout | default(omit) }}"
+        trash_days: "{{ kvm_trash_days | default(omit) }}"
+        uri: "{{ kvm_uri | default(omit) }}"
+      loop: "{{ __kvm_checked.hosts[inventory_hostname].sources }}"
+      loop_control:
+        label: "{{ item.name }}"
+      register: __kvm_imported
+  rescue:
+    - name: Continue after a failed import
+      ansible.builtin.debug:
+        msg: The playbook completes the other VMs, and fails at its end.
 
-- name: Describe the VM
+- name: Describe the VMs
   kvmops.datacenter._plan:
-    planner: _jobs/imports.py:DESCRIPTION
-    results: {imported: __kvm_imported}
-    step: {host: "{{ inventory_hostname }}"}
+    planner: _jobs/imports/entries.py:ENTRIES
+    results: {checked: __kvm_checked, imported: __kvm_imported}
+    step: {name: entries}
+  run_once: true
   register: __kvm_described
 
-- name: Show the dropped settings, and the entry for kvm_vms
+- name: Show the entries for kvm_vms
   ansible.builtin.debug:
     msg: "{{ __kvm_described.hosts[inventory_hostname].lines }}"
+  when: __kvm_described.hosts[inventory_hostname].lines | length > 0

@@ -10,8 +10,8 @@
 
 - name: Check the quotas
   kvmops.datacenter._plan:
-    planner: _jobs/imports.py:QUOTAS
-    results: {preview: __kvm_present}
+    planner: _jobs/imports/check.py:QUOTAS
+    results: {present: __kvm_present, checked: __kvm_checked}
     step: {name: quotas}
   run_once: true
   register: __kvm_quotas

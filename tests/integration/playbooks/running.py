@@ -9,9 +9,12 @@ import json
 import os
 import re
 import shlex
+import signal
 import subprocess
 import tempfile
-from collections.abc import Iterator, Mapping
+import time
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -113,6 +116,28 @@ def run_playbook(playbook: str | Path, variables: Mapping[str, Any], *options: s
         )
         results = [json.loads(line) for line in lines.read_text(encoding="utf-8").splitlines()]
         return Run(process.returncode, _as_text(process.stdout, process.stderr), results)
+
+
+def kill_command(command: str, variables: Mapping[str, Any], is_time: Callable[[], bool]) -> None:
+    """Start a command of the manual, and kill all its processes as soon as `is_time`. It must not end before."""
+    _program, _option, _inventory, playbook, *options = shlex.split(command)
+    words = [str(ANSIBLE), playbook, f"--inventory={INVENTORY}", f"--extra-vars={json.dumps(variables)}", *options]
+    with tempfile.TemporaryDirectory() as folder, Path(folder, "output").open("w+", encoding="utf-8") as output:
+        streams = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
+        environment = _environment(Path(folder, "lines"))
+        with subprocess.Popen(words, cwd=ROOT, env=environment, **streams) as process:
+            while not is_time():
+                assert process.poll() is None, Path(output.name).read_text(encoding="utf-8")
+                time.sleep(1)
+            for member in descendants(process.pid):
+                with suppress(ProcessLookupError):
+                    os.kill(member, signal.SIGKILL)
+
+
+def descendants(pid: int) -> list[int]:
+    """Return a process and its children at all levels. The workers of Ansible have sessions of their own."""
+    children = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True, check=False).stdout.split()
+    return [pid, *(member for child in children for member in descendants(int(child)))]
 
 
 def _as_text(results: str, messages: str) -> str:

@@ -100,6 +100,6 @@ def test_only_modules_for_vms_and_templates_contain_the_schema_of_devices() -> N
         *("kvm_vm", "kvm_vm_info", "kvm_fleet", "kvm_migrate", "kvm_snapshot", "kvm_trash"),
         *("kvm_template", "kvm_template_info", "_host_state", "_overview", "_balloon"),
         *("kvm_backup", "_backup_timers", "_request", "_selftest"),
-        "kvm_import",
+        *("kvm_import", "_import_sources"),
         "kvm_export",
     }
