@@ -52,6 +52,20 @@ def test_windows_starts_with_its_settings(vm):
     assert vm.live.xpath("devices/disk[@device='cdrom']/source")
 
 
+def test_cores_of_windows_follow_its_vcpus(vm):
+    def cores(tree):
+        return tree.xpath("number(cpu/topology[@sockets=1]/@cores)")
+
+    options = {"os": "win10", "memory": "128MiB", "nics": [], "disks": [], "state": "paused"}
+    vm.ensure_idempotent(**options, vcpus=2)
+    result = vm.ensure_idempotent(**options, vcpus=4)
+    assert [line["when"] for line in result["plan"] if "cores 2 -> 4" in line["summary"]] == ["next_boot"]
+    assert (cores(vm.live), cores(vm.config)) == (2, 4)
+    vm.domain.destroy()
+    vm.ensure_idempotent(**options, vcpus=3, vcpus_max=6)
+    assert cores(vm.live) == 6
+
+
 def test_foreign_vm_gets_advice_and_no_defaults_of_new_vms(vm):
     vm.lab.libvirt(vm.host).defineXML(FOREIGN.format(name=vm.name))
     before = vm.xml

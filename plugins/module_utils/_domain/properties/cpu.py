@@ -197,7 +197,11 @@ class CpuElement(Element):
         not_in_live_xml=True,
     )
     topology = Group(
-        "topology", Topology, "CPU topology. Values that are not set default to 1. The product must equal O(vcpus_max)."
+        "topology",
+        Topology,
+        "CPU topology. Values that are not set default to 1. The product must equal O(vcpus_max).\n"
+        "A new Windows VM has one socket by default. If a VM has one socket and no threads, and "
+        "O(cpu.topology.cores) is not set, its cores follow O(vcpus_max).",
     )
     cache = Group("cache", Cache, "CPU cache that the guest sees.")
     address_bits = Group("maxphysaddr", MaxPhysAddr, "Physical address size of the guest CPU.")
@@ -270,11 +274,36 @@ def vcpus_in_topology(topology: Mapping[str, int]) -> int:
     return product
 
 
+def topology_of(domain: Any) -> dict[str, int]:
+    """Return the topology in a domain XML. It is empty if each virtual CPU is a socket by default."""
+    topology = domain.find("cpu/topology")
+    return {} if topology is None else Topology.read(topology)
+
+
+def has_only_cores(topology: Mapping[str, int]) -> bool:
+    """Return whether a topology makes all virtual CPUs cores of one socket."""
+    return vcpus_in_topology(topology) == topology.get("cores")
+
+
+def cores_follow(domain: Any, desired: Mapping[str, Any]) -> bool:
+    """Return whether the desired properties size the CPUs of a VM with one socket, but leave its cores open."""
+    topology = desired.get("cpu", {}).get("topology", {})
+    is_sized = bool(topology) or "vcpus" in desired or "vcpus_max" in desired
+    return is_sized and "cores" not in topology and has_only_cores(topology_of(domain))
+
+
+def fit_cores(domain: Any) -> list[PropertyChange]:
+    """Set the cores so that the topology has all virtual CPUs, if the other levels allow it. Return the changes."""
+    _current, maximum = vcpus_of(domain) or (1, 1)
+    cores, rest = divmod(maximum, vcpus_in_topology({**topology_of(domain), "cores": 1}))
+    return [] if rest else Cpu.edit(domain, {"cpu": {"topology": {"cores": cores}}})
+
+
 def _check_topology(domain: Any) -> None:
-    topology, vcpus = domain.find("cpu/topology"), vcpus_of(domain)
-    if topology is None or vcpus is None:
+    topology, vcpus = topology_of(domain), vcpus_of(domain)
+    if not topology or vcpus is None:
         return
-    product = vcpus_in_topology(Topology.read(topology))
+    product = vcpus_in_topology(topology)
     if product != vcpus[1]:
         raise ValidationError(
             f"{vm_label(domain)}: cpu.topology has {product} virtual CPUs, but the maximum of the VM is {vcpus[1]}; "

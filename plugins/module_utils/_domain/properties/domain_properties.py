@@ -14,7 +14,7 @@ from ..devices.disk import written_disks
 from ..live_methods import LIVE, LiveMethod, only_value
 from .boot import Boot
 from .clock import Clock
-from .cpu import Cpu
+from .cpu import Cpu, cores_follow, fit_cores
 from .features import Features
 from .fields import PropertyGroup
 from .lifecycle import LifecycleActions
@@ -53,7 +53,10 @@ class DomainProperties(
         """
         if not written_disks(node):
             desired = {name: value for name, value in desired.items() if name != "stateless"}
+        fits_cores = cores_follow(node, desired)
         edits = super().edit(node, desired)
+        if edits and fits_cores:
+            edits += fit_cores(node)
         if edits:
             cls.validate(node, desired)
         return edits

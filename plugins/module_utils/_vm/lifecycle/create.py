@@ -18,6 +18,7 @@ from ..._domain.devices.device import DeviceSpec
 from ..._domain.devices.disk import ROOT
 from ..._domain.devices.lookup import device_class
 from ..._domain.metadata import edit_metadata, timestamp
+from ..._domain.properties.cpu import fit_cores, has_only_cores, topology_of
 from ..._domain.properties.domain_properties import DomainProperties
 from ..._storage.osinfo.requirements import OsRequirements
 from ..._storage.templates.library import Template
@@ -110,12 +111,17 @@ def plan_creation(requested: VmSpec, spec: VmSpec, context: PlanContext) -> list
         record_system(domain_xml, requirements.uri)
     if is_windows(domain_xml):
         machine, devices = windows_machine(machine, domain_xml.get("type")), windows_devices(devices, requested.devices)
+    if "cpu" not in requested.machine:
+        machine = _with_fitting_cores(machine)
     paths = (seed.path if seed else None, ignition.path if ignition else None)
     DesiredDomain(machine, devices, *paths).edit(domain_xml)
     if requested.custom_xml is not None:
         # Custom XML can change default values, but not the options that the user has set.
         requested_devices = {option: devices[option] for option in requested.devices}
         DesiredDomain(requested.machine, requested_devices, *paths, requested.custom_xml).edit(domain_xml)
+    if is_windows(domain_xml) and not topology_of(domain_xml):
+        # Without a topology, each vCPU is a socket, and the desktop editions use at most one to four of them.
+        fit_cores(domain_xml)
     installer: Sequence[ProvisionedDisk] = ()
     if spec.install is not None:
         from ..install import plan
@@ -127,6 +133,14 @@ def plan_creation(requested: VmSpec, spec: VmSpec, context: PlanContext) -> list
     filters = plan_traffic(spec.name, None, domain_xml, context)
     context.check_definition(spec.name, to_xml(domain_xml))
     return [*filters, *_creation_steps(spec.name, domain_xml, new_disks, _summary(domain_xml, template))]
+
+
+def _with_fitting_cores(machine: dict[str, Any]) -> dict[str, Any]:
+    """Return properties in which the single socket from a template has a core for each vCPU of the new VM."""
+    cpu = machine.get("cpu", {})
+    if not has_only_cores(cpu.get("topology", {})):
+        return machine
+    return {**machine, "cpu": {**cpu, "topology": {"cores": machine.get("vcpus_max", machine["vcpus"])}}}
 
 
 def _default_domain(spec: VmSpec, context: PlanContext) -> Any:

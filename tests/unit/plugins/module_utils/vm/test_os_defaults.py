@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 import pytest
-from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import NotFoundError
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import NotFoundError, ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.units import GIB
 from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.default_domain import Platform, select_platform
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.osinfo.requirements import OsRequirements
@@ -32,6 +32,9 @@ SYSTEMS = {
 WITH_OS = replace(TINY, name="osful", os="modern")
 UNKNOWN_OS = replace(TINY, name="strange", os="custom")
 SIZED = replace(TINY, name="sized", os="modern", defaults={"memory": "5GiB"})
+WITH_WINDOWS = replace(TINY, name="win", os="windows")
+# As from a VM with 2 of 4 vCPUs.
+CAPTURED = replace(TINY, name="captured", defaults={"vcpus": 2, "cpu": {"topology": {"sockets": 1, "cores": 4}}})
 
 
 @dataclass
@@ -49,7 +52,7 @@ class HostWithOsinfo(FakePlanContext):
 
 def new_domain(**params: Any) -> Any:
     """Return the domain XML of a new VM."""
-    host = HostWithOsinfo(templates=(TINY, WITH_OS, UNKNOWN_OS, SIZED))
+    host = HostWithOsinfo(templates=(TINY, WITH_OS, UNKNOWN_OS, SIZED, WITH_WINDOWS, CAPTURED))
     plan = make_plan(None, host, cloud_init={"enabled": False}, **params)
     return parse_xml([change.xml for change in plan.changes if isinstance(change, DefineVm)][-1])
 
@@ -95,6 +98,67 @@ def test_uefi_and_tpm_if_required(params: dict[str, Any], expected: bool) -> Non
     for tree in (new_domain(**params), new_domain(**params, template="tiny")):
         assert (tree.find("os").get("firmware") == "efi", tree.find("devices/tpm") is not None) == (expected, expected)
     assert new_domain(**params, template="tiny", firmware="bios").find("os").get("firmware") is None
+
+
+def topologies(tree):
+    return [tuple(int(node.get(level)) for level in ("sockets", "cores", "threads")) for node in tree.iter("topology")]
+
+
+@pytest.mark.parametrize(
+    ("params", "expected"),
+    [
+        ({"os": "modern"}, []),
+        ({"os": "windows"}, [(1, 2, 1)]),
+        ({"os": "windows", "vcpus": 1}, [(1, 1, 1)]),
+        ({"os": "windows", "vcpus": 2, "vcpus_max": 8, "cpu": {"model": "EPYC"}}, [(1, 8, 1)]),
+        ({"os": "windows", "cpu": {"topology": {"sockets": 4}}}, [(4, 1, 1)]),
+        (
+            {
+                "os": "windows",
+                "extra_xml": [{"xpath": "/domain/cpu", "xml": "<topology sockets='2' cores='1' threads='1'/>"}],
+            },
+            [(2, 1, 1)],
+        ),
+        ({"template": "win", "vcpus": 6}, [(1, 6, 1)]),
+        ({"template": "captured"}, [(1, 2, 1)]),
+        ({"template": "captured", "vcpus": 3, "vcpus_max": 6}, [(1, 6, 1)]),
+    ],
+)
+def test_windows_gets_cores(params, expected):
+    assert topologies(new_domain(**params)) == expected
+
+
+def changed_windows(**params):
+    """Return the XML of a Windows VM with 4 vCPUs after another task."""
+    current = replace(state(), config=new_domain(os="windows", vcpus=4))
+    (change,) = make_plan(current, HostWithOsinfo(), os="windows", **params).changes
+    return change.desired.applied_to(current.config)[0]
+
+
+@pytest.mark.parametrize(
+    ("params", "expected"),
+    [
+        ({"vcpus": 6}, (1, 6, 1)),
+        ({"vcpus": 1}, (1, 1, 1)),
+        ({"vcpus": 2, "vcpus_max": 8}, (1, 8, 1)),
+        ({"cpu": {"topology": {"sockets": 4}}}, (4, 1, 1)),
+        ({"vcpus": 8, "cpu": {"topology": {"sockets": 2, "threads": 2}}}, (2, 2, 2)),
+    ],
+)
+def test_cores_follow_later_changes(params, expected):
+    assert topologies(changed_windows(**params)) == [expected]
+
+
+@pytest.mark.parametrize("topology", [{"cores": 4}, {"sockets": 4}])
+def test_topology_of_the_user_must_fit(topology):
+    with pytest.raises(ValidationError, match="but the maximum of the VM is 6"):
+        changed_windows(vcpus=6, cpu={"topology": topology})
+
+
+def test_existing_windows_vm_keeps_its_sockets():
+    current = replace(state(), config=new_domain(os="windows", vcpus=4))
+    current.config.find("cpu").remove(current.config.find("cpu/topology"))
+    assert summaries(make_plan(current, HostWithOsinfo(), os="windows", vcpus=6)) == ["set vcpus 4 -> 6"]
 
 
 def hyperv(tree):
