@@ -37,6 +37,14 @@ options:
   creates:
     description: Absolute path in the guest. If it exists, O(command) does not run. Check mode also tests this.
     type: str
+  output_encoding:
+    description:
+      - Encoding of the output of O(command), by its name in Python. Console programs of Windows use the OEM code page,
+        such as V(cp437) or V(cp850). Bytes that are invalid in it become U+FFFD, with a warning.
+      - With V(base64), RV(vms[].stdout) and RV(vms[].stderr) are the unchanged bytes in Base64. Ansible cannot hide
+        secrets in them.
+    type: str
+    default: utf-8
   set_password:
     description: Set the password of an existing user.
     type: dict
@@ -162,7 +170,10 @@ vms:
   elements: dict
   contains:
     name: {description: Name of the VM., type: str, returned: always}
-    rc: {description: "Exit code, or the negative number of a signal.", type: int, returned: if the command has ended}
+    rc:
+      description: Exit code, or the negative number of a signal. Exit codes of Windows are signed, such as V(-1).
+      type: int
+      returned: if the command has ended
     stdout:
       description: Standard output, up to 1 MiB. Control characters other than tabs and line feeds are escaped.
       type: str

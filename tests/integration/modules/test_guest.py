@@ -61,6 +61,19 @@ def test_command_and_facts(guest: Vm) -> None:
     assert status["statistics"]["memory"] == 128 * 1024**2
 
 
+def test_encodings_of_the_output(guest: Vm) -> None:
+    def output(script, **options):
+        result = run(guest, command=["sh", "-c", script], **options)
+        return result["stdout"], ["set output_encoding" in warning for warning in result.get("warnings", ())]
+
+    cp850 = r"printf 'B\201ro\r\n'"
+    assert output(cp850) == output(f"{cp850}; exit 1") == ("B\ufffdro", [True])
+    assert output(cp850, output_encoding="cp850") == ("Büro", [])
+    assert output(cp850, output_encoding="base64") == ("QoFybw0K", [])
+    cut, warnings = output("yes ä | head -c 1200000")
+    assert (cut[-3:], warnings) == ("ä\n\ufffd", [])
+
+
 @pytest.mark.debian12
 def test_results_of_commands(guest: Vm) -> None:
     failed = run(guest, command=["sh", "-c", r"wc -c; printf 'a\tä\033[2J\377\n' >&2; exit 3"], stdin=SECRET)

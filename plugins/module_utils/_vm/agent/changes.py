@@ -17,7 +17,7 @@ from ..._core.text import HIDDEN, printable
 from ..guest import process
 from ..guest.agent import Agent, AgentError, count, field, text
 from ..snapshot.freeze import cancel_thaw, freeze
-from .spec import FROZEN, THAWED, Command, Password
+from .spec import BASE64, FROZEN, THAWED, Command, Password
 from .ssh_keys import SshKey
 from .state import clock_offset
 
@@ -142,16 +142,35 @@ class RunCommand(GuestChange):
         pid = process.start(agent, self.command.words, self.command.stdin)
         result = results(host).setdefault(self.vm, {})
         ended = process.wait(agent, pid, self.timeout)
-        result.update(
-            rc=ended.code, stdout=_output(ended.stdout), stderr=_output(ended.stderr), truncated=ended.truncated
-        )
+        result.update(rc=ended.code, truncated=ended.truncated)
+        encoding = self.command.output_encoding
+        for stream, data in (("stdout", ended.stdout), ("stderr", ended.stderr)):
+            result[stream] = _output(data, encoding)
+            if _is_garbled(data, encoding, ended.truncated):
+                host.warnings.append(
+                    f"{self.vm}: {stream} is not valid {encoding}, so characters were replaced; set output_encoding to "
+                    "the encoding of the program, such as cp850, or to base64 for the bytes."
+                )
         if ended.code:
             raise KvmError(f"VM '{self.vm}': the command ended with code {ended.code}; see stdout and stderr.")
 
 
-def _output(output: str) -> str:
+def _is_garbled(data: bytes, encoding: str, truncated: bool) -> bool:
+    """Return whether output is invalid in its encoding. The limit of its size can cut the last character."""
+    if encoding == BASE64:
+        return False
+    try:
+        data.decode(encoding)
+    except UnicodeDecodeError as error:
+        return not (truncated and error.end == len(data))
+    return False
+
+
+def _output(data: bytes, encoding: str) -> str:
     """Return output without its last line break, and with control characters escaped, except tabs and line feeds."""
-    lines = output.replace("\r\n", "\n").rstrip("\n").split("\n")
+    if encoding == BASE64:
+        return base64.b64encode(data).decode()
+    lines = data.decode(encoding, "replace").replace("\r\n", "\n").rstrip("\n").split("\n")
     return "\n".join("\t".join(map(printable, line.split("\t"))) for line in lines)[: process.MAX_OUTPUT]
 
 

@@ -71,4 +71,6 @@ def guests_result(host: Hypervisor, outcomes: Sequence[Outcome], is_single: bool
     result = bulk_result(outcomes, "vms", diff)
     result["vms"] = [{"name": outcome.name, **returned.get(outcome.name, {})} for outcome in outcomes]
     result["changed"] = result["changed"] or bool(returned)
+    if host.warnings:
+        result["warnings"] = [*result.get("warnings", ()), *host.warnings]
     return {**result, **returned.get(outcomes[0].name, {})} if is_single else result

@@ -15,6 +15,7 @@ from ..._core.names import check_name
 from .ssh_keys import SshKey, parse_key
 
 FROZEN, THAWED = "frozen", "thawed"
+BASE64 = "base64"
 ACTIONS = ("set_time", "set_password", "ssh_keys", "command", "trim")
 _MAX_FREEZE = 3600  # seconds
 _WINDOWS_PATH = r"[A-Za-z]:[\\/]|\\\\"
@@ -29,6 +30,7 @@ def guest_options() -> dict[str, Any]:
         "command": {"type": "list", "elements": "str", "no_log": True},
         "stdin": {"type": "str", "no_log": True},
         "creates": {"type": "str"},
+        "output_encoding": {"type": "str", "default": "utf-8"},
         "set_password": {"type": "dict", "no_log": False, "options": password},
         "ssh_keys": {"type": "dict", "no_log": False, "options": {"user": user, "add": keys, "remove": keys}},
         "fsfreeze": {"type": "str", "choices": [FROZEN, THAWED]},
@@ -45,6 +47,7 @@ class Command:
     words: tuple[str, ...] = field(repr=False)
     stdin: str | None = field(repr=False)
     creates: str | None
+    output_encoding: str
 
 
 @dataclass(frozen=True)
@@ -118,7 +121,18 @@ def _command(params: Mapping[str, Any]) -> Command | None:
         raise ValidationError("command has a quote that is not closed; close it, or write the command as a list.")
     if creates is not None and ("\0" in creates or not re.match(f"/|{_WINDOWS_PATH}", creates)):
         raise ValidationError(f"creates {creates[:60]!r} is not an absolute path; use one such as /etc/motd.")
-    return Command(tuple(words), params["stdin"], creates)
+    return Command(tuple(words), params["stdin"], creates, _encoding(params["output_encoding"]))
+
+
+def _encoding(name: str) -> str:
+    if name != BASE64:
+        try:
+            b"\xff".decode(name, "replace")
+        except (LookupError, TypeError, ValueError) as error:
+            raise ValidationError(
+                f"output_encoding {str(name)[:60]!r} is unknown; use one such as utf-8, cp850, or utf-16-le, or base64."
+            ) from error
+    return name
 
 
 def _user(option: str, name: str | None) -> str:

@@ -57,9 +57,9 @@ def start_listing(agent: Agent, is_windows: bool) -> int:
 def read_listing(agent: Agent, pid: int, seconds: float) -> list[Application]:
     """Wait for the listing, and return the applications. Raise AgentError instead of returning a part of them."""
     ended = process.wait(agent, pid, seconds)
-    found = parse_applications(ended.stdout)
+    found = parse_applications(ended.stdout.decode(errors="replace"))
     if ended.code:
-        problem = clean(ended.stderr.strip()) or f"exit code {ended.code}"
+        problem = clean(ended.stderr.decode(errors="replace").strip()) or f"exit code {ended.code}"
     elif ended.truncated or len(found) > _MAX_APPLICATIONS:
         problem = f"the list exceeds 1MiB or {_MAX_APPLICATIONS} entries"
     else:

@@ -21,11 +21,11 @@ _STATUS = "guest-exec-status"
 
 @dataclass(frozen=True)
 class Exit:
-    """The end of a program. `code` is negative for a signal. The output is not cleaned."""
+    """The end of a program. `code` is negative for a signal, and for some exit codes of Windows."""
 
     code: int
-    stdout: str
-    stderr: str
+    stdout: bytes
+    stderr: bytes
     truncated: bool
 
 
@@ -44,8 +44,10 @@ def poll(agent: Agent, pid: int) -> Exit | None:
     status = agent.call(_STATUS, dict, {"pid": pid})
     if field(status, "exited", bool) is False:
         return None
-    signal = count(status, "signal")
-    code = -signal if signal else field(status, "exitcode", int)
+    # On Windows, the agent reports exit codes from 0xC0000000 as a signal, in a signed 32-bit integer.
+    # Source: qmp_guest_exec_status in qga/commands.c of QEMU.
+    signal = field(status, "signal", int)
+    code = -abs(signal) if signal else field(status, "exitcode", int)
     if code is None or abs(code) >= 2**32:
         raise agent.invalid(_STATUS)
     out, err = (decoded(agent, _STATUS, status.get(key, "")) for key in ("out-data", "err-data"))
@@ -53,7 +55,7 @@ def poll(agent: Agent, pid: int) -> Exit | None:
         status.get("out-truncated"),
         status.get("err-truncated"),
     )
-    return Exit(code, out[:MAX_OUTPUT].decode(errors="replace"), err[:MAX_OUTPUT].decode(errors="replace"), truncated)
+    return Exit(code, out[:MAX_OUTPUT], err[:MAX_OUTPUT], truncated)
 
 
 def wait(agent: Agent, pid: int, seconds: float) -> Exit:

@@ -53,6 +53,14 @@ def test_windows_guest(monkeypatch):
     assert "Uninstall" in base64.b64decode(started["arg"][-1]).decode("utf-16-le")
 
 
+@pytest.mark.parametrize("code", [-1, 0xC0000005 - 2**32])
+def test_exit_code_of_windows_that_the_agent_calls_a_signal(monkeypatch, code):
+    agent, _requests = fake_agent(
+        monkeypatch, {"guest-exec-status": {"exited": True, "signal": code, "out-data": "YQ=="}}
+    )
+    assert process.poll(agent, 7) == process.Exit(code, b"a", b"", False)
+
+
 def test_blocked_call_only_loses_its_own_fact(monkeypatch):
     agent, _requests = fake_agent(monkeypatch, {**WINDOWS, "guest-exec": libvirt_error(113, "disabled")})
     facts = read_guest(agent, applications=True).facts

@@ -38,6 +38,8 @@ def spec(**options):
         ({"command": ["login", f"{SECRET}\0"]}, "contains a null"),
         ({"stdin": SECRET}, "stdin has no effect without command"),
         ({"command": ["login"], "creates": "relative"}, "not an absolute path"),
+        ({"command": ["login"], "output_encoding": "oem850"}, "output_encoding 'oem850' is unknown"),
+        ({"command": ["login"], "output_encoding": "hex"}, "output_encoding 'hex' is unknown"),
         ({"fsfreeze": "frozen", "command": ["login", SECRET]}, "fsfreeze cannot be combined with command"),
         ({"fsfreeze": "frozen", "thaw_after": 0}, "thaw_after 0 is out of range"),
         ({"set_password": {"user": "ann"}}, "needs either password or password_hash"),
