@@ -315,6 +315,57 @@ def test_ignition_and_devices_of_the_host(saved):
     assert restored(overwrite=True, host_devices=True) == (2, False)
 
 
+@pytest.mark.debian12
+def test_firmware_of_the_host(saved):
+    code, template = f"{saved.directory}/code.fd", f"{saved.directory}/template.fd"
+    saved.sh("cp", "/usr/share/OVMF/OVMF_CODE_4M.fd", code)
+    saved.sh("cp", "/usr/share/OVMF/OVMF_VARS_4M.fd", template)
+    firmware = f"<loader readonly='yes' type='pflash'>{code}</loader><nvram template='{template}'/>"
+    saved.define(disk(saved.image("root.qcow2")), boot=firmware)
+    saved.ensure(state="paused")
+    variables = variables_of(saved)
+    saved.domain.destroy()
+    saved.flip(variables, 60000)
+    whole = ([code, template], saved.digest(variables))
+    saved.back_up()
+
+    def restored(**options):
+        warnings = " ".join(saved.do(state="restored", **options).get("warnings", ()))
+        saved.ensure(state="paused")
+        paths = saved.live.xpath("os/loader[@type='pflash']/text() | os/nvram/@template")
+        digest = saved.digest(variables_of(saved))
+        saved.domain.destroy()
+        return (paths, digest), warnings
+
+    assert restored(overwrite=True) == (whole, "")
+    saved.delete()
+    (paths, digest), warnings = restored()
+    assert "of its host: loader, nvram; if you trust the backup, set 'host_devices: true'" in warnings
+    assert [path.startswith("/usr/share/") for path in paths] == [True, True]
+    assert digest != whole[1]
+    assert restored(overwrite=True, host_devices=True) == (whole, "")
+
+
+def test_rest_of_a_definition_starts(saved):
+    kernel = f"<kernel>{saved.directory}/kernel</kernel><cmdline>quiet</cmdline>"
+    audio = f"<audio id='1' type='file' path='{saved.directory}/out.wav'/><sound model='ich6'><audio id='1'/></sound>"
+    saved.define(disk(saved.image("root.qcow2")), audio, boot=kernel)
+    saved.back_up()
+    saved.delete()
+    assert "of its host: kernel, audio, cmdline;" in " ".join(saved.do(state="restored", start=True)["warnings"])
+
+
+def test_error_names_what_was_left_out(saved):
+    saved.define(disk(saved.image("root.qcow2")), boot="<loader readonly='yes' type='pflash'>/opt/a</loader>")
+    saved.back_up()
+    path = saved.image_in(saved.ids()[0]).replace("vda.qcow2", "domain.xml")
+    saved.delete()
+    # No UEFI firmware of the host supports this machine type.
+    saved.sh("sed", "-i", "s/pc-i440fx-[0-9.]*/isapc/", path)
+    forge(saved)
+    assert "loader, nvram; if you trust the backup, set 'host_devices: true'" in saved.error(state="restored")
+
+
 def test_trash_does_not_complete_a_vm_from_a_backup(saved):
     saved.define(disk(saved.image("other-name.qcow2")))
     saved.write(1)

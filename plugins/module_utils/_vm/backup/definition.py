@@ -23,6 +23,7 @@ from ..._core.libs import etree
 from ..._domain.devices.disk import seed_disk
 from ..._domain.ignition import edit_ignition, ignition_path
 from ..._domain.metadata import VmMetadata, edit_metadata, read_metadata
+from ..._domain.properties.boot import Boot
 from ..._storage.image.image import QCOW2_MAGIC
 from ..._storage.usage.identity import path_of
 from ..._xml.xml import parse_xml, remove_all, remove_element, to_xml
@@ -49,6 +50,14 @@ _ON_HOST = (
     " or self::log or self::script or self::downscript or self::entry or self::input[source]"
 )
 _VALUES = "descendant-or-self::*[not(ancestor-or-self::filterref or self::log or self::rom or self::script)]"
+# Conditions for a part that is left out, and the other parts that do not work without it.
+_GROUPS = {
+    "self::loader[@type='pflash']": "os/nvram",
+    "self::kernel or self::initrd or self::dtb or self::shim": "os/kernel | os/initrd | os/cmdline | os/dtb | os/shim",
+    "self::graphics[@type='spice']": "devices/*[@type='spicevmc' or @type='spiceport'] | devices/audio[@type='spice']",
+    "self::graphics[@type='dbus']": "devices/*[@type='dbus']",
+    "self::graphics[@type='egl-headless' or gl/@enable='yes']": "devices/video/model/acceleration",
+}
 _HARMLESS = re.compile(r"[^/]*|/dev/u?random|/usr/share(/\w[\w.+-]*)+")
 
 
@@ -114,16 +123,43 @@ def _canonical(node: Any) -> str:
     return str(etree.canonicalize(etree.tostring(node, encoding="unicode", with_tail=False), strip_text=True))
 
 
+def _is_on_host(node: Any) -> bool:
+    values = node.xpath(f"{_VALUES}/@* | {_VALUES}/text()")
+    return node.xpath(f"boolean({_ON_HOST})") or not all(_HARMLESS.fullmatch(text.strip()) for text in values)
+
+
+def _remove_variables_template(domain: Any, present: Any | None) -> Iterator[str]:
+    """Remove the file of the host from which new firmware variables are copied. Restored variables do not need it."""
+    known = [] if present is None else present.xpath("os/nvram/@template")
+    for node in domain.xpath("os/nvram[@template]"):
+        if not _HARMLESS.fullmatch(node.get("template")) and node.get("template") not in known:
+            yield "template of nvram"
+            remove_all(node, "@template | @templateFormat")
+
+
 def remove_host_devices(domain: Any, present: Any | None) -> Iterator[str]:
-    """Remove the parts of a definition that use files or devices of the host, unless `present` has them. Yield them."""
+    """Remove the parts of a definition that use files or devices of the host, unless `present` has them.
+
+    The parts that depend on them are removed, too. Yield the names of all.
+    """
     known = set() if present is None else set(map(_canonical, present.xpath(_PARTS)))
     has_serial = domain.find("devices/serial") is not None
+    firmware = Boot.read(domain)
+    removed = []
     for node in domain.xpath(_PARTS):
-        values = node.xpath(f"{_VALUES}/@* | {_VALUES}/text()")
-        is_on_host = node.xpath(f"boolean({_ON_HOST})") or not all(_HARMLESS.fullmatch(text.strip()) for text in values)
-        if is_on_host and _canonical(node) not in known:
-            yield etree.QName(node).localname
+        if _is_on_host(node) and _canonical(node) not in known:
+            removed.append(node)
             remove_element(node)
+    for condition, others in _GROUPS.items():
+        if any(node.xpath(f"boolean({condition})") for node in removed):
+            removed += domain.xpath(others)
+            remove_all(domain, others)
+    yield from (etree.QName(node).localname for node in removed)
+    yield from _remove_variables_template(domain, present)
+    remove_all(domain, "devices/*/audio[not(@id = ../../audio/@id)]")
+    if firmware.get("firmware") == "efi" and any(node.tag == "loader" for node in removed):
+        # The guest would not boot with a BIOS, so libvirt selects a UEFI firmware of this host.
+        Boot.edit(domain, {name: firmware[name] for name in ("firmware", "secure_boot") if name in firmware})
     if has_serial and domain.find("devices/serial") is None:
         # Some cloud images do not boot without the port of their console.
         etree.SubElement(domain.find("devices"), "serial", type="pty")
@@ -156,15 +192,13 @@ def adopt_from_present(domain: Any, present: Any | None) -> Iterator[str]:
             yield "its console has a random password, because backups have none; set it again with kvm_vm."
 
 
-def set_variables(domain: Any, present: Any | None, has_host_devices: bool) -> None:
+def set_variables(domain: Any, present: Any | None) -> None:
     """Give a definition its file for the firmware variables: that of the present VM, or the default of libvirt."""
     for node in domain.xpath("os/nvram"):
         kept = ("format", "templateFormat", "template")
         attributes = {name: node.get(name) for name in kept if name in node.attrib}
         node.clear()
-        node.attrib.update(
-            {key: text for key, text in attributes.items() if has_host_devices or _HARMLESS.fullmatch(text)}
-        )
+        node.attrib.update(attributes)
         default = variables_for(domain.findtext("name"), "x.qcow2" if node.get("format") == "qcow2" else "x.fd")
         node.text = (present is not None and variables_file(present)) or default
 

@@ -74,6 +74,7 @@ class RestorePlanner:
         self._new = NewVolumes(host, spec, name, history, self._context, report)
         self._origin = f"{manifest.uuid}/{manifest.id}"
         self._layout = DiskLayout(spec, history, manifest, self._new, self._plan.warnings)
+        self._left_out = ""
         self.operation = Operation()
 
     def plan(self) -> Plan:
@@ -118,12 +119,13 @@ class RestorePlanner:
         if not self._spec.host_devices:
             dropped = [*remove_host_devices(domain, present), *eject_media(self._host, domain, present)]
             if dropped:
-                warnings.append(
-                    f"it does not get what the backup uses of its host: {', '.join(dict.fromkeys(dropped))}; if you "
+                self._left_out = (
+                    f"does not get what the backup uses of its host: {', '.join(dict.fromkeys(dropped))}; if you "
                     "trust the backup, set 'host_devices: true'."
                 )
+                warnings.append(f"it {self._left_out}")
         warnings += adopt_from_present(domain, present)
-        set_variables(domain, present, self._spec.host_devices)
+        set_variables(domain, present)
         self._layout.restore_disks(domain, present)
         self._new.restore_payloads(self._manifest, domain, seeds)
         return domain
@@ -164,6 +166,9 @@ class RestorePlanner:
 
     def _state_files(self, domain: Any) -> dict[str, bytes]:
         names = [name for name in (VARIABLES, *TPM_FILES) if name in self._manifest.files]
+        if domain.findtext("os/loader") != self._layout.saved.findtext("os/loader"):
+            # The variables only fit the firmware that has written them.
+            names = [name for name in names if name != VARIABLES]
         return state_paths(domain, {name: self._history.content(self._manifest.id, name) for name in names})
 
     def _check(self, domain: Any, present: Any | None) -> None:
@@ -179,7 +184,12 @@ class RestorePlanner:
         self._plan.changes += plan_traffic(name, present, domain, context)
         offline = deepcopy(domain)
         remove_all(offline, "devices/interface")
-        context.check_definition(name, to_xml(offline))
+        try:
+            context.check_definition(name, to_xml(offline))
+        except ValidationError as error:
+            if not self._left_out:
+                raise
+            raise ValidationError(f"{error} The VM {self._left_out}") from error
 
     def _volume_changes(self) -> list[Change]:
         return [volume.change for volume in self._new.volumes if volume.change]
