@@ -26,10 +26,13 @@ ROOT = Path(__file__).resolve().parents[1]
 VENV = ROOT / ".venv"
 # A second environment, with the oldest supported ansible-core.
 OLDEST_VENV = VENV / "oldest"
+CLOUDBASE_INIT = VENV / "cloudbase-init"
 UV = "uv==0.13.8"
 REQUIREMENTS = {"demo": "demo-requirements.txt", "test": "test-requirements.txt"}
 AWX_REQUIREMENTS = "awx-requirements.txt"
 OLDEST_REQUIREMENTS = "oldest-requirements.txt"
+CLOUDBASE_REQUIREMENTS = "cloudbase-init-requirements.txt"
+TEST_EXTRAS = (AWX_REQUIREMENTS, OLDEST_REQUIREMENTS, CLOUDBASE_REQUIREMENTS)
 AWX_COLLECTION = "ansible_collections/awx/awx/"
 
 
@@ -49,7 +52,7 @@ def run(command: list[str], env: dict[str, str] | None = None) -> None:
 def fingerprint(profile: str, root: Path = ROOT) -> str:
     """Return a hash that changes if the environment of a profile must be updated."""
     parts = [str(root), UV, profile]
-    files = (*REQUIREMENTS.values(), AWX_REQUIREMENTS, OLDEST_REQUIREMENTS)
+    files = (*REQUIREMENTS.values(), *TEST_EXTRAS)
     parts += [(root / name).read_text(encoding="utf-8") for name in files]
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
@@ -101,6 +104,14 @@ def install_oldest_ansible() -> None:
     run([str(VENV / "bin" / "uv"), "pip", "install", "--python", str(OLDEST_VENV), *files], env=uv_environment())
 
 
+def install_cloudbase_init() -> None:
+    """Install Cloudbase-Init into its own directory of .venv, where only its tests find it."""
+    log(f"Installing Cloudbase-Init ({CLOUDBASE_REQUIREMENTS})")
+    target = ["--python", str(VENV / "bin" / "python"), "--target", str(CLOUDBASE_INIT)]
+    packages = ["--no-deps", "--requirement", str(ROOT / CLOUDBASE_REQUIREMENTS)]
+    run([str(VENV / "bin" / "uv"), "pip", "install", *target, *packages], env=uv_environment())
+
+
 def install_awx_collection() -> None:
     """Install awx.awx into .venv, without the other collections of its package. Ansible searches the path of Python."""
     log(f"Installing the collection awx.awx ({AWX_REQUIREMENTS})")
@@ -137,6 +148,7 @@ def bootstrap(profile: str) -> None:
         if profile == "test":
             install_awx_collection()
             install_oldest_ansible()
+            install_cloudbase_init()
         if needs_cloud_init:
             cloud_init.unpack(log)
         stamp(profile).write_text(fingerprint(profile))

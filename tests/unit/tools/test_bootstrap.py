@@ -111,7 +111,7 @@ def test_fingerprint_depends_on_directory_profile_and_requirements(tmp_path: Pat
     fingerprints = []
     for directory, text in (("one", "a"), ("two", "a"), ("three", "b")):
         (tmp_path / directory).mkdir()
-        for name in (*bootstrap.REQUIREMENTS.values(), bootstrap.AWX_REQUIREMENTS, bootstrap.OLDEST_REQUIREMENTS):
+        for name in (*bootstrap.REQUIREMENTS.values(), *bootstrap.TEST_EXTRAS):
             (tmp_path / directory / name).write_text(text)
         fingerprints += [bootstrap.fingerprint(profile, tmp_path / directory) for profile in ("demo", "test")]
     assert len(set(fingerprints)) == 6
