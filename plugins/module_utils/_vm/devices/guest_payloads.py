@@ -25,6 +25,7 @@ from ..._xml.fields import PropertyChange
 from ..changes.config import DeleteDetached, WriteSeed
 from ..context.plan_context import PlanContext
 from ..current.state import VmState
+from ..options.recommended import is_windows
 from ..options.spec import VmSpec
 from ..seed.cloud_init import CloudInit, instance_id_of, seed_files
 from ..seed.hostname import hostname_for, is_tolerated
@@ -78,14 +79,22 @@ def desired_seed(spec: VmSpec, always: bool) -> CloudInit | None:
 
 
 def seed_payload(spec: VmSpec, config: CloudInit, domain: Any) -> Payload:
-    """Return the cloud-init seed of a domain."""
+    """Return the seed of a domain, for cloud-init or for Cloudbase-Init."""
+    files = _cloud_init_files(spec, config, domain)
+    if is_windows(domain):
+        from ..seed.cloudbase_init import for_cloudbase_init
+
+        files = for_cloudbase_init(files, config)
+    return Payload(spec.name, SEED, SEED, seed_volume(spec.name), files)
+
+
+def _cloud_init_files(spec: VmSpec, config: CloudInit, domain: Any) -> dict[str, str]:
     network = guest_network(domain, spec.devices.get("nics", ()))
     if read_metadata(domain).get("cloned_from"):
         from .cloned_guest import clone_network, with_new_machine_id
 
         config, network = with_new_machine_id(config, domain), clone_network(domain, spec.devices.get("nics"))
-    files = seed_files(config, spec.name, domain.findtext("uuid"), network)
-    return Payload(spec.name, SEED, SEED, seed_volume(spec.name), files)
+    return seed_files(config, spec.name, domain.findtext("uuid"), network)
 
 
 def ignition_payload(spec: VmSpec) -> Payload:
@@ -134,6 +143,13 @@ def plan_seed_update(spec: VmSpec, state: VmState, context: PlanContext, prepare
         return None
     if config.enabled:
         config = _with_existing_hostname(config, state, context)
+        # A Windows VM of an earlier release keeps its seed until an option changes.
+        if (
+            path
+            and is_windows(state.config)
+            and context.has_content(path, _cloud_init_files(spec, config, state.config))
+        ):
+            return path
         count = len(prepared.changes)
         new_path = _plan_write(spec, state, seed_payload(spec, config, state.config), path, context, prepared)
         if new_path == path and len(prepared.changes) > count:

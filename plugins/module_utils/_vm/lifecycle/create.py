@@ -93,9 +93,11 @@ def plan_creation(requested: VmSpec, spec: VmSpec, context: PlanContext) -> list
     pool = spec.pool or (template.pool if template else DEFAULT_POOL)
     disks = [provision(spec, disk, template, pool, context) for disk in desired_disks(spec, template)]
     cloned = template is not None and not template.iso
+    requirements = _os_requirements(spec, template, context)
+    if requirements and requirements.uri:
+        record_system(domain_xml, requirements.uri)
     seed, ignition = plan_payloads(spec, domain_xml, pool, cloned, context)
     spec_devices = with_media(spec.name, spec.devices, None, context)
-    requirements = _os_requirements(spec, template, context)
     devices = {**spec_devices, "disks": [disk.resolved for disk in disks]}
     devices = _os_devices(requirements, devices, cloned)
     check_nics(spec.name, devices["nics"], domain_xml, context)
@@ -107,8 +109,6 @@ def plan_creation(requested: VmSpec, spec: VmSpec, context: PlanContext) -> list
         metadata["created"] = timestamp()
     edit_metadata(domain_xml, {**metadata, FIXED_ADDRESSES: fixed_record(domain_xml, devices["nics"])})
     machine = {**_DEFAULTS, **_os_machine(requirements), **DomainProperties.infer(spec.machine), **spec.machine}
-    if requirements and requirements.uri:
-        record_system(domain_xml, requirements.uri)
     if is_windows(domain_xml):
         machine, devices = windows_machine(machine, domain_xml.get("type")), windows_devices(devices, requested.devices)
     if "cpu" not in requested.machine:

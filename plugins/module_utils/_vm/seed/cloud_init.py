@@ -104,7 +104,7 @@ CLOUD_INIT: dict[str, Any] = {
     "locale": option("Locale, such as V(de_DE.UTF-8)."),
     "user_data": option(
         "Additional cloud-config as a dictionary, or the text of a file in any format of cloud-init, such as a script "
-        "or a MIME archive. Set passwords only as hashes.\n"
+        "or a MIME archive. Set passwords only as hashes, except for Cloudbase-Init in Windows.\n"
         "A dictionary is merged with the options above. Lists are concatenated, with the entries of the options last. "
         "Other keys cannot be set in both places.\n"
         "Text is written to the seed unchanged. If options above are set too, both become parts of a MIME archive. "
@@ -162,6 +162,8 @@ class CloudInit:
     user_data: Document = field(default_factory=dict, repr=False)
     network_config: Document | None = None
     vendor_data: Document = field(default_factory=dict, repr=False)
+    # They are also part of `user_data`.
+    ssh_keys: tuple[str, ...] = ()
 
     @classmethod
     def from_params(cls, params: Mapping[str, Any]) -> CloudInit:
@@ -175,6 +177,7 @@ class CloudInit:
             user_data=_user_data(options),
             network_config=None if network == "" else read_network_config(network),
             vendor_data=read_user_data("vendor_data", options.get("vendor_data", {})),
+            ssh_keys=tuple(options.get("ssh_authorized_keys", ())),
         )
 
 

@@ -22,6 +22,8 @@ Document = Union[Mapping[str, Any], str]
 
 # Beginnings that cloud-init recognizes. Some of them also begin longer ones, such as #cloud-config-archive.
 _HEADERS = ("#cloud-config", "#!", "#include", "#cloud-boothook", "#part-handler", "## template: jinja")
+# Scripts of PowerShell and cmd.exe, for Cloudbase-Init.
+WINDOWS_HEADERS = ("#ps1", "rem cmd")
 # YAML 1.1 reads these as numbers with base 60.
 _NUMERIC_MAC = re.compile(r"^[^#\n]*?mac_?address: +[1-9]\d(:[0-5]\d){5}\b", re.MULTILINE)
 _APPEND = "list(append)+dict(no_replace,recurse_list)+str()"
@@ -33,7 +35,7 @@ def read_user_data(option: str, value: Any) -> Document:
     if isinstance(document, str) and not (_has_header(document) or _is_mime(document)):
         raise ValidationError(
             f"cloud_init: {option} has no header in its first line, so cloud-init would ignore it; begin it with "
-            "#cloud-config or #!/bin/sh."
+            "#cloud-config or #!/bin/sh, or with #ps1 for Windows."
         )
     for key in ("bootcmd", "runcmd"):
         commands = document.get(key) if isinstance(document, Mapping) else None
@@ -86,7 +88,7 @@ def _document(option: str, value: Any) -> Document:
 
 
 def _has_header(text: str) -> bool:
-    return text.lstrip().lower().startswith(_HEADERS)
+    return text.lstrip().lower().startswith(_HEADERS) or text.startswith(WINDOWS_HEADERS)
 
 
 def _is_mime(text: str) -> bool:
