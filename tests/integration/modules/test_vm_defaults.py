@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from tests.integration.playbooks.running import ROOT, run_playbook
+from tests.integration.support.cleaning import remove_all
 from tests.integration.support.fixtures import TEMPLATE, assert_success
 from tests.integration.support.guests import run_in_guest
 from tests.integration.support.vms import plan
@@ -64,6 +66,27 @@ def test_cores_of_windows_follow_its_vcpus(vm):
     vm.domain.destroy()
     vm.ensure_idempotent(**options, vcpus=3, vcpus_max=6)
     assert cores(vm.live) == 6
+
+
+def test_playbooks_of_the_page_about_windows(vm):
+    """The media are empty, so this shows the definitions and the seed, but no Windows."""
+    connection = vm.lab.libvirt(vm.host)
+    media = [{"pool": "default", "name": name} for name in ("windows.iso", "virtio-win.iso")]
+    variables = {"win_memory": "128MiB", "win_disk": "1MiB", "vault_windows_password": "not-to-be-told"}
+    remove_all(connection, "win-")
+    for medium in media:
+        assert_success(vm.modules(vm.host, "kvm_volume", **medium, capacity="1MiB", format="raw"))
+    for playbook, name in (("windows_install.yml", "win-golden"), ("windows_vms.yml", "win-app01")):
+        for is_first in (True, False):
+            run = run_playbook(ROOT / "docs" / "examples" / playbook, variables)
+            assert (run.code, "not-to-be-told" in run.output) == (0, False), run.output
+            ((_host, result),) = run.results("kvm_vm")
+            assert result["changed"] == is_first
+        connection.lookupByName(name).destroy()
+    assert (result["vm"]["cpu"]["topology"]["cores"], result["vm"]["firmware"]) == (2, "efi")
+    remove_all(connection, "win-")
+    for medium in media:
+        connection.storagePoolLookupByName("default").storageVolLookupByName(medium["name"]).delete()
 
 
 def test_foreign_vm_gets_advice_and_no_defaults_of_new_vms(vm):
