@@ -29,6 +29,7 @@ from ..options.recommended import is_windows
 from ..options.spec import VmSpec
 from ..seed.cloud_init import CloudInit, instance_id_of, seed_files
 from ..seed.hostname import hostname_for, is_tolerated
+from ..seed.seed_documents import WINDOWS_HEADERS
 from .disk_backends import ProvisionedDisk, new_volume_directory
 from .disks import check_free_name, default_pool, seed_volume
 from .nics import guest_network, has_addresses
@@ -85,6 +86,11 @@ def seed_payload(spec: VmSpec, config: CloudInit, domain: Any) -> Payload:
         from ..seed.cloudbase_init import for_cloudbase_init
 
         files = for_cloudbase_init(files, config)
+    elif any(str(data).startswith(WINDOWS_HEADERS) for data in (config.user_data, config.vendor_data)):
+        raise ValidationError(
+            f"VM '{spec.name}': cloud_init has a script for Windows, which cloud-init would ignore; set os "
+            "to a version of Windows, or begin it with #cloud-config or #!/bin/sh."
+        )
     return Payload(spec.name, SEED, SEED, seed_volume(spec.name), files)
 
 

@@ -75,7 +75,7 @@ def read_ovf(files: Files, name: str) -> ForeignVm:
 def _is_controller(item: Setting) -> bool:
     """In oVirt, a video card has the type of other controllers. In VMware, an NVDIMM has."""
     is_device = item.has("HostResource") or item.has("VirtualQuantity") or item.has("Device")
-    return type_of(item) in (IDE, SCSI, OTHER_STORAGE) and not is_device
+    return type_of(item) in (IDE, SCSI) or (type_of(item) == OTHER_STORAGE and not is_device)
 
 
 class _Reader:
@@ -120,8 +120,8 @@ class _Reader:
         identifiers = [setting.value for setting in section.every("osType")]
         for name in [*identifiers, *([section.peek("Description")] if self._is_ovirt else [])]:
             check_architecture(self._label, name)
-        words = [*identifiers, section.peek("Description")]
-        return any("windows" in word.lower() or word.lower().startswith("win") for word in words)
+        has_identifier = any(name.lower().startswith("win") for name in identifiers)
+        return has_identifier or "windows" in section.peek("Description").lower()
 
     def _read_cpus(self, is_windows: bool) -> None:
         """Unless it says otherwise, VMware gives each CPU a socket. Desktop editions of Windows use at most two."""
@@ -131,7 +131,8 @@ class _Reader:
             threads = item.number("threads_per_cpu", 1, MAX_VCPUS)
             total = item.number("num_of_sockets", 1, MAX_VCPUS) * (cores or 1) * threads
             count = item.number("VirtualQuantity", total, MAX_VCPUS)
-            has_one_socket = "virtualbox" in self._family or (is_windows and "vmx-" not in self._family)
+            is_virtualbox = "virtualbox" in self._family or self._ovf.system.has("Machine")
+            has_one_socket = is_virtualbox or (is_windows and "vmx-" not in self._family)
             self._vm.set_cpus(count, cores or (count if has_one_socket else 0), threads)
 
     def _read_memory(self) -> None:
@@ -159,6 +160,8 @@ class _Reader:
         """Return the NICs in the order of their slots. Those without one follow."""
         items = self._ovf.of_type(NIC)
         check_count(self._label, "NICs", len(items))
+        if self._is_ovirt:
+            return sorted(items, key=ovirt.pci_position)
         return sorted(items, key=lambda item: item.number("AddressOnParent", 2**32, 2**32, 0))
 
     def _controller(self, item: Setting) -> Setting:
@@ -171,9 +174,14 @@ class _Reader:
         disk = ovirt.volume(ovf, described) if self._is_ovirt and ovirt.is_volume(described) else self._image(described)
         disk.name = described.text("diskId")
         disk.options = {"bus": self._bus(self._controller(item))}
-        # oVirt rounds the capacity up.
-        if disk.is_packed or not disk.parts or (described.peek("capacity").strip("0") and not self._is_ovirt):
+        if disk.is_packed or not disk.parts:
             disk.capacity = ovf.capacity(described)
+        elif described.peek("capacity").strip("0") and not self._is_ovirt:
+            # The image has its own size, so this is only compared with it. oVirt rounds it up.
+            try:
+                disk.capacity = ovf.capacity(described)
+            except ValidationError:
+                self._vm.drop(f"capacity of disk {disk.name}", "it is invalid; the disk has the size of its image")
         return disk
 
     def _image(self, described: Setting) -> ForeignDisk:

@@ -86,6 +86,11 @@ def volume(ovf: Descriptor, described: Setting) -> ForeignDisk:
         part, metadata = ovf.files.part(path), Setting(f"{ovf.label}/{path}.meta")
         lines = content_lines(decode_text(ovf.files.read(f"{path}.meta")))
         metadata.update(line.partition("=")[::2] for line in lines)
+        if metadata.text("LEGALITY") == "FAKE":
+            raise ValidationError(
+                f"{part.label} only stands in for a template; export that template too, or export the VM with "
+                "collapsed snapshots."
+            )
         if metadata.text("LEGALITY") != "LEGAL" or metadata.text("FORMAT").lower() not in _FORMATS:
             raise ValidationError(f"{part.label} is incomplete, as its .meta file shows; export the VM again.")
         layers.append(ForeignDisk(name, [part], _FORMATS[metadata.text("FORMAT").lower()]))
@@ -95,6 +100,12 @@ def volume(ovf: Descriptor, described: Setting) -> ForeignDisk:
     for layer, base in zip(layers, layers[1:]):
         layer.base = base
     return layers[0]
+
+
+def pci_position(item: Setting) -> list[int]:
+    """Return the bus and the slot in an address such as {slot=0x03, bus=0x00}. A device without one comes last."""
+    values = dict(re.findall(r"(bus|slot)=0x([0-9a-fA-F]{1,2})", item.peek("Address")))
+    return [int(values.get(key, "100"), 16) for key in ("bus", "slot")]
 
 
 def nic_model(vm: ForeignVm, item: Setting) -> str:
@@ -113,7 +124,8 @@ def complete(vm: ForeignVm, ovf: Descriptor, disks: Sequence[Setting], nics: Seq
     vm.set_description(system.text("Description"))
     is_in_domain = system.text("id") == "out"
     vm.set_uuid(system.one("OperatingSystemSection").text("id") if is_in_domain else system.text("id"))
-    vm.is_template = is_in_domain and system.has("TemplateType")
+    is_own_template = system.peek("TemplateId").lower() == vm.options.get("uuid")
+    vm.is_template = is_in_domain and (is_own_template or system.has("TemplateType"))
     bootable = []
     for disk, item in zip(vm.disks, disks):
         described = ovf.disk_of(item)

@@ -35,6 +35,7 @@ _LINE = re.compile(r"([A-Za-z][\w-]{0,40})\s*:(.*)")
 _DRIVE = re.compile(r"(ide|sata|scsi|virtio)([0-9]{1,2})")
 _NIC = re.compile(r"net([0-9]{1,2})")
 _MACHINE = re.compile(r"(?:pc-)?(pc|q35|i440fx)?-?([0-9.]+(?:\+pve[0-9]+)?(?:\.pxe)?)?")
+_CLOUD_INIT = re.compile(r"[:/](vm-[0-9]+-)?cloudinit(\.(raw|qcow2|vmdk))?$")
 _WINDOWS = re.compile(r"wxp|w2k[38]?|wvista|win[0-9]+")
 _TPM_FILES = {"2.0": "tpm2-00.permall", "1.2": "tpm-00.permall"}
 _CONTROLLERS = {
@@ -182,7 +183,7 @@ class _Reader:
 
     def _reason_to_omit(self, drive: Setting) -> str:
         file = volume_of(drive)
-        if "-cloudinit" in file:
+        if _CLOUD_INIT.search(file):
             return "the drive of cloud-init"
         if drive.peek("media").lower() == "cdrom" or file in ("none", "cdrom"):
             return "a CD-ROM drive"

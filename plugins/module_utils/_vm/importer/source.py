@@ -87,10 +87,10 @@ def _open(location: str, source_format: str, stack: ExitStack) -> tuple[Files, s
     path, suffixes = os.path.realpath(location), suffixes_of(source_format)
     with readable(location):
         os.stat(path)
-    if in_domain := IN_DOMAIN.fullmatch(path):
-        return Folder(os.path.normpath(in_domain[1]), stack), in_domain[2]
     folder = Folder(path if os.path.isdir(path) else os.path.dirname(path), stack)
     name = _only(folder, [*suffixes, ".ova"]) if os.path.isdir(path) else os.path.basename(path)
+    if in_domain := IN_DOMAIN.fullmatch(os.path.join(folder.path, name)):
+        return Folder(os.path.normpath(in_domain[1]), stack), in_domain[2]
     whole = folder.part(name)
     if not _is_archive(whole):
         return folder, name

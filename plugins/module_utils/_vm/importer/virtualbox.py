@@ -8,11 +8,15 @@ Source: Settings.cpp and ApplianceImplExport.cpp of https://github.com/VirtualBo
 
 from __future__ import annotations
 
+import re
+
 from .model import ForeignNic, ForeignVm, check_architecture, mac_option
 from .settings import Setting
 
 _FIRMWARE = {"bios": False, "efi": True, "efi64": True, "efidual": True}
 _TPM = {"none": "", "v1_2": "1.2", "v2_0": "2.0", "host": "2.0", "swtpm": "2.0"}
+# Before version 1.16 of the settings, a cable is not connected by default.
+_OLD_VERSION = re.compile(r"1\.([0-9]|1[0-5])\b")
 _NIC_MODELS = {
     "82540em": "e1000",
     "82545em": "e1000-82545em",
@@ -22,8 +26,8 @@ _NIC_MODELS = {
 }
 # The standard part of the descriptor has the CPUs, the memory, the disks, and the description.
 HARMLESS = """
-    machine/version machine/lastStateChange machine/snapshotFolder machine/description hardware/version mediaRegistry
-    extraData guestProperties cpu/count memory/RAMSize hardwareVirt* paravirt bootMenu logo ioCache
+    machine/lastStateChange machine/snapshotFolder machine/description hardware/version mediaRegistry
+    guestProperties cpu/count memory/RAMSize hardwareVirt* paravirt bootMenu logo ioCache
     storageController/name storageController/type storageController/portCount storageController/*EmulationPort
     storageController/useHostIOCache attachedDevice/type attachedDevice/port attachedDevice/device attachedDevice/image
     disabledModes *Interface/name internalNetwork/name natNetwork/name nat/dns nat/alias adapter/speed=0
@@ -53,32 +57,42 @@ def complete(vm: ForeignVm, machine: Setting, is_windows: bool) -> None:
         for controller in parent.one("StorageControllers").every("StorageController"):
             controller.title = controller.peek("name")[:60]
             controller.every("AttachedDevice")
-    _complete_nics(vm, hardware.one("Network"))
+    for entry in machine.one("ExtraData").every("ExtraDataItem"):
+        entry.settle()
+        # The other keys are for the user interface.
+        if entry.text("name").startswith("VBoxInternal"):
+            vm.drop(entry.text("name"))
+    _complete_nics(vm, hardware.one("Network"), machine.text("version"))
 
 
-def _complete_nics(vm: ForeignVm, network: Setting) -> None:
-    """The standard part has one item for each enabled adapter, but not its address."""
+def _complete_nics(vm: ForeignVm, network: Setting, version: str) -> None:
+    """The standard part has one item for each enabled adapter, with the kind of its network, but not its name."""
     nics = iter(vm.nics)
+    names: dict[str, set[str]] = {}
+    is_connected = not _OLD_VERSION.match(version)
     for adapter in sorted(network.every("Adapter"), key=lambda adapter: adapter.number("slot", 0, 99, 0)):
         adapter.title = f"adapter {adapter.number('slot', 0, 99, 0) + 1}"
         is_enabled = adapter.value.lower() in ("true", "1")
         nic = next(nics, None) if is_enabled else None
         if nic:
-            _complete_nic(vm, nic, adapter)
+            _complete_nic(vm, nic, adapter, is_connected)
+            names.setdefault(nic.network, set()).add("".join(child.peek("name") for child in adapter.children))
             continue
         adapter.settle()
         if is_enabled:
             vm.drop(adapter.title, "the standard part of the descriptor lacks it")
+    for kind in (kind for kind in names if len(names[kind]) > 1):
+        vm.drop(f"names of the networks {kind}", "their NICs get one network; map them by their MAC addresses")
 
 
-def _complete_nic(vm: ForeignVm, nic: ForeignNic, adapter: Setting) -> None:
+def _complete_nic(vm: ForeignVm, nic: ForeignNic, adapter: Setting, is_connected: bool) -> None:
     nic.options.update(mac_option(adapter.label, adapter.text("MACAddress")))
     model = adapter.text("type").lower()
     if model in _NIC_MODELS:
         nic.options["model"] = _NIC_MODELS[model]
     elif model:
         vm.drop(f"model of {adapter.title}", f"it is now {nic.options['model']}")
-    if not adapter.flag("cable", True):
+    if not adapter.flag("cable", is_connected):
         nic.options["link"] = False
     for rule in adapter.one("NAT").every("Forwarding"):
         rule.settle()

@@ -140,5 +140,7 @@ def _nic(vm: ForeignVm, settings: Setting, key: str) -> ForeignNic:
     options.update(mac_option(settings.label, address))
     if not settings.flag(f"{key}.startConnected", True):
         options["link"] = False
-    network = first("networkName", "dvs.portgroupId", "vnet", "connectionType", "opaqueNetwork.id")
+    is_custom = first("connectionType").lower() in ("", "custom")
+    connection = ("vnet", "connectionType") if is_custom else ("connectionType", "vnet")
+    network = first("networkName", "dvs.portgroupId", *connection, "opaqueNetwork.id")
     return ForeignNic(network or "bridged", options)

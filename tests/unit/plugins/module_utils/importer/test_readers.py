@@ -90,6 +90,7 @@ def test_files_of_proxmox_volumes(tmp_path, volume, file):
         ("virtualbox", "</Hardware>", '</Hardware><Platform architecture="ARM"/>', "only VMs for x86"),
         ("export_domain", "rhel_8x64", "rhel_8_ppc64", "only VMs for x86"),
         ("export_domain", "LEGALITY=LEGAL", "LEGALITY=ILLEGAL", "is incomplete"),
+        ("export_domain", "LEGALITY=LEGAL", "LEGALITY=FAKE", "export that template too"),
         (
             "export_domain",
             "PUUID=00000000-0000-0000-0000-000000000000",
@@ -147,3 +148,50 @@ def test_disk_that_names_its_file(tmp_path):
 
 def test_devices_that_share_an_id_by_mistake_are_kept(tmp_path):
     assert len(read(write(tmp_path, "vmware", "InstanceID>9<", "InstanceID>8<")).nics) == 2
+
+
+def edited(tmp_path, source, *pairs):
+    """Return the VM of a descriptor in which the first occurrence of some texts is replaced."""
+    folder, (name, text, _disks) = write(tmp_path, source), SOURCES[source]
+    for old, new in pairs:
+        assert old in text
+        text = text.replace(old, new, 1)
+    (folder / name).write_text(text)
+    return read(folder)
+
+
+def test_networks_of_virtualbox_that_would_be_joined_are_listed(tmp_path):
+    names = ('"82540EM"><NAT>', '"82540EM"><HostOnlyInterface name="vboxnet1"/><NAT>')
+    vm = edited(tmp_path, "virtualbox", ("Connection>NAT<", "Connection>HostOnly<"), names)
+    assert any(text.startswith("names of the networks HostOnly") for text in vm.dropped)
+
+
+def test_older_form_of_virtualbox(tmp_path):
+    vm = edited(tmp_path, "virtualbox", ("virtualbox-2.2", "vmx-6"), ("1.19-linux", "1.15-linux"))
+    assert (vm.options["cpu"]["topology"]["cores"], vm.nics[0].options["link"], vm.convert) == (2, False, False)
+
+
+def test_nics_of_ovirt_have_the_order_of_their_slots(tmp_path):
+    vm = edited(tmp_path, "export_domain", ("slot=0x03", "slot=0x0a"))
+    assert tuple(nic.options["mac"] for nic in vm.nics) == foreign.MACS[::-1]
+
+
+def test_template_of_an_older_ovirt(tmp_path):
+    assert edited(tmp_path, "export_domain", ("<IsS", f"<TemplateId>{foreign.UUID}</TemplateId><IsS")).is_template
+
+
+def test_invalid_capacity_of_a_disk_with_an_image_is_listed(tmp_path):
+    vm = edited(tmp_path, "vmware", ('capacity="1024"', 'capacity="2.5"'))
+    assert any(text.startswith("capacity of disk vmdisk1") for text in vm.dropped)
+
+
+def test_only_the_volume_of_cloud_init_is_omitted(tmp_path):
+    more = ("local-lvm:vm-100-disk-1", "nfs-cloudinit:vm-100-disk-1"), ("local:iso/debian.iso", "a:vm-100-cloudinit")
+    vm = edited(tmp_path, "proxmox", *more)
+    assert (len(vm.disks), "ide2 (the drive of cloud-init)" in vm.dropped) == (2, True)
+
+
+@pytest.mark.parametrize(("kind", "network"), [("nat", "nat"), ("custom", "VMnet2")])
+def test_vnet_of_vmware_only_counts_for_a_custom_network(tmp_path, kind, network):
+    lines = f'ethernet0.connectionType = "{kind}"\nethernet0.vnet = "VMnet2"'
+    assert edited(tmp_path, "vmx", ('ethernet0.networkName = "VM Network"', lines)).nics[0].network == network

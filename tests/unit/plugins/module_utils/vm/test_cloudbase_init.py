@@ -16,6 +16,7 @@ from unittest.mock import Mock, call
 
 import pytest
 import yaml
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
 from ansible_collections.kvmops.datacenter.plugins.module_utils._storage.contents.state import VolumeState
 from ansible_collections.kvmops.datacenter.plugins.module_utils._vm.changes.config import DefineVm
 from ansible_collections.kvmops.datacenter.plugins.module_utils._xml.xml import parse_xml
@@ -123,6 +124,11 @@ def test_script_alone_and_with_options(first_boot, options, suffix, script):
     windows = first_boot(cloud_init={"user_data": script, **options})
     assert windows.scripts == [(suffix, script)]
     assert windows.set_timezone.mock_calls == [call(zone) for zone in options.values()]
+
+
+def test_script_for_windows_is_refused_for_linux():
+    with pytest.raises(ValidationError, match="cloud-init would ignore; set os"):
+        make_plan(None, HostWithOsinfo(), template="tiny", os="modern", cloud_init={"user_data": "#ps1\nver"})
 
 
 def test_seed_is_only_rewritten_if_an_option_changes():
