@@ -116,6 +116,6 @@ def test_failures_do_not_stop_the_others(importer, lab):
     assert "does not match its checksum" in problems
     assert f"{vm.name}: define VM" in result.output
 
-    vm.ensure(new_name=f"{vm.name}-renamed")
+    vm.domain.rename(f"{vm.name}-renamed")
     result = run(SOME.replace("/mnt/export", good).replace("web*,db01", vm.name), 0)
     assert not any(result.changed.values())
