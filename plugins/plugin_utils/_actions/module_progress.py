@@ -11,6 +11,7 @@ import uuid
 from collections.abc import Mapping
 from typing import Any
 
+from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
 from .module_action import ModuleAction, Result
@@ -45,7 +46,11 @@ class ProgressAction(ModuleAction):
             return dict(self._execute_module(module_args={**arguments, "progress_file": path}, task_vars=task_vars))
 
     def _lines_in(self, path: str) -> list[str]:
-        output = self._low_level_execute_command(f"cat {shlex.quote(path)} 2>/dev/null || true", sudoable=False)
+        try:
+            output = self._low_level_execute_command(f"cat {shlex.quote(path)} 2>/dev/null || true", sudoable=False)
+        except AnsibleError:
+            # The task itself reports a host that is lost.
+            return []
         return str(output.get("stdout", "")).splitlines()
 
 

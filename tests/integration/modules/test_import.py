@@ -209,6 +209,14 @@ def test_image_that_expands_beyond_its_pool(importer):
         assert "was not copied" in vm.refused(src, pool=f"{vm.name}-pool")
 
 
+def test_small_vm_fits_into_a_nearly_full_pool(importer):
+    """The qcow2 file of the raw disk is longer than its data."""
+    vm = importer
+    with memory_pool(vm.lab, vm.host, f"{vm.name}-pool", "20M"):
+        vm.check_content(vm.run(vm.pack("proxmox"), pool=f"{vm.name}-pool"))
+        vm.ensure(state="absent", remove_disks=True)
+
+
 @pytest.mark.parametrize("program", ["qemu-img", "virt-v2v-in-place"])
 def test_killed(importer, program):
     """The stand-ins never end. That of virt-v2v has a child in a session of its own, and a temporary file."""

@@ -54,7 +54,7 @@ def share(importer, lab):
 
 
 def run(command, code, **variables):
-    result = run_command(f"{command} --limit h1,h2", {"kvm_import_networks": NETWORKS, **variables})
+    result = run_command(command, {"kvm_import_networks": NETWORKS, **variables})
     assert result.code == code, result.output
     return result
 
@@ -72,7 +72,7 @@ def test_twenty_vms_with_a_kill_in_the_middle(importer, lab, share):
     variables = {"kvm_import_networks": {"*": vm.name}, "kvm_import_pool": vm.name}
     vm.install("qemu-img", HANGS)
 
-    kill_command(f"{command} --limit h1,h2", variables, lambda: vm.sh("cat module || true"))
+    kill_command(command, variables, lambda: vm.sh("cat module || true"))
     vm.sh("kill -9 $(cat module) || true; rm /usr/local/bin/qemu-img")
     assert 3 <= len(domains(lab, vm.name)) < len(names)
     result = run(command, 0, **variables)

@@ -106,7 +106,8 @@ class ImportDisk(Change):
         options = ["-n", "-p", "-t", cache_mode(path, image.capacity), *zeros]
         command = conversion_into(host, path, self.volume.format, image.name, image.format, options)
         # A qcow2 file is as long as its data, of which a compressed image can have much more than it seems.
-        limit = max(pool_free(host, self.volume.pool) - _RESERVED, self.need)
+        # In a pool that is nearly full, it may still have the planned size with its tables.
+        limit = max(pool_free(host, self.volume.pool) - _RESERVED, self.need + self.need // 16 + MIB)
         return ["prlimit", f"--fsize={limit}", "--core=0", *command] if self.volume.format == "qcow2" else command
 
     def _copy(self, host: Hypervisor, disk: ForeignDisk, image: Image, path: str) -> None:

@@ -61,14 +61,18 @@ def survey(host: Hypervisor, spec: ImportSpec) -> dict[str, Any]:
     location = location_of(spec)
     if spec.scheme:
         return {"is_found": True, "vms": [{"src": spec.src, "location": location, "name": spec.name}]}
-    if spec.name or not os.path.isdir(location):
+    if not os.path.isdir(location):
         return {"is_found": os.path.lexists(location), "vms": [_described(host, spec)]}
     try:
         paths = descriptors_in(location, spec.format)
     except ValidationError as error:
         return {"is_found": False, "vms": [{"src": location, "location": location, "error": str(error)}]}
-    if [os.path.dirname(path) for path in paths] == [location] and not os.path.islink(paths[0]):
+    inside = [path for path in paths if os.path.dirname(path) == location and not os.path.islink(path)]
+    if len(inside) == 1 and (spec.name or inside == paths):
         return {"is_found": True, "vms": [_described(host, spec)]}
+    if spec.name and len(paths) > 1:
+        problem = f"{location} has {len(paths)} VMs, which cannot have one name; remove name, or set src to one file."
+        return {"is_found": True, "vms": [{"src": location, "location": location, "error": problem}]}
     return {"is_found": True, "vms": [_described(host, replace(spec, src=path), is_listed=False) for path in paths]}
 
 
@@ -88,9 +92,15 @@ def _described(host: Hypervisor, spec: ImportSpec, is_listed: bool = True) -> di
             found["uuid"] = vm.options.get("uuid", "")
             found["macs"] = [nic.options["mac"] for nic in vm.nics if "mac" in nic.options]
         found["needs"] = _needs(host, spec, vm)
+        pools = {disk["pool"] for disk in found["needs"]["disks"]}
+        found["missing_pools"] = sorted(pools - set(host.cached("active pools", lambda: _active_pools(host))))
     except ValidationError as error:
         found["error"] = str(error)
     return found
+
+
+def _active_pools(host: Hypervisor) -> list[str]:
+    return list(host.connection.listStoragePools())
 
 
 def _needs(host: Hypervisor, spec: ImportSpec, vm: ForeignVm) -> dict[str, Any]:

@@ -114,7 +114,9 @@ def _check_origin(host: Hypervisor, name: str, origin: Mapping[str, str]) -> Non
     key = "fingerprint" if "fingerprint" in origin else "location"
     if record is None or record.get("imported_from", {}).get(key) == origin[key]:
         return
-    if record.get("imported_from", {}).get("location") == origin["location"]:
+    # A source can be named by its file, or by its directory.
+    earlier, present = record.get("imported_from", {}).get("location", ""), origin["location"]
+    if earlier == present or os.path.dirname(earlier) == present or earlier == os.path.dirname(present):
         raise ValidationError(
             f"VM '{name}' was imported before {origin['location']} has changed; to import it again, delete the VM "
             "first, or set another name."

@@ -48,7 +48,7 @@ def _check_hosts(cluster: Cluster, entries: Sequence[Facts]) -> None:
     wanted = list(dict.fromkeys(entry["host"] for entry in entries if "host" in entry))
     check_is_on(cluster, *wanted)
     refuse(
-        f"kvm_import_host: {name} has not answered, or is not in this run; choose another host."
+        f"The host {name} of the import has not answered, or is not in this run; choose another host."
         for name in wanted
         if not cluster.play.get(name)
     )
@@ -57,7 +57,7 @@ def _check_hosts(cluster: Cluster, entries: Sequence[Facts]) -> None:
         return
     reasons = {
         "the run has several clusters": cluster.others,
-        f"an earlier run may have imported VMs to {', '.join(cluster.dead)}, which did not answer": cluster.dead,
+        f"an earlier run may have imported VMs to {', '.join(cluster.silent)}, which was not read": cluster.silent,
         "the size of a VM at a URL is unknown": any("://" in entry["src"] for entry in unplaced),
     }
     choices = ", ".join(name for name, host in cluster.play.items() if host)
@@ -77,7 +77,9 @@ def _find_imported(sources: Sequence[Source], hosts: Mapping[str, Host]) -> None
         for name, record in records.get(found.get("fingerprint") or source.location, ()):
             if "fingerprint" in found:
                 # A VM that was renamed has kept its UUID.
-                is_same = record["name"] == found.get("name") or (not own_name and record["uuid"] == found.get("uuid"))
+                is_renamed = not own_name and record["uuid"] == found.get("uuid")
+                # An entry for its file may have given a VM of a directory another name.
+                is_same = record["name"] == found.get("name") or is_renamed or not found["is_listed"]
             else:
                 is_same = own_name in ("", record["name"]) and not found.get("exists")
             if is_same:
@@ -100,21 +102,47 @@ def _refuse_duplicates(sources: Sequence[Source]) -> None:
 
 def _choose_hosts(cluster: Cluster, sources: Sequence[Source], hosts: Mapping[str, Host]) -> None:
     """A host that has the name keeps the source. It completes an interrupted import, or says what is wrong."""
-    names = {name: {vm["name"] for vm in host.vms} for name, host in hosts.items()}
-    taken = set().union(*names.values())
+    owners: dict[str, dict[str, Facts]] = {}
+    for name, vm in ((name, vm) for name, host in hosts.items() for vm in host.vms):
+        owners.setdefault(vm["name"], {})[name] = vm
     unplaced = {}
     for source in (source for source in sources if source.is_open):
-        holders = [name for name in source.offers if source.name in names[name]]
-        if "error" in source.found:
-            source.problem = with_variables(source.found["error"])
-        elif len({offer["fingerprint"] for offer in source.offers.values() if "fingerprint" in offer}) > 1:
-            source.problem = f"it is not the same on {', '.join(source.offers)}; set kvm_import_host."
-        elif source.wanted or len(hosts) == 1 or source.name in taken:
+        holders = [name for name in source.offers if name in owners.get(source.name, ())]
+        source.problem = _problem(source, {} if holders else owners.get(source.name, {}))
+        if source.problem:
+            continue
+        if source.wanted or len(hosts) == 1 or holders:
             source.host = [*holders, *source.offers][0]
-        else:
+            # In check mode, an earlier task may create a pool.
+            source.problem = "" if cluster.check_mode else _lack_of_pools(source.offers[source.host])
+        elif _able_hosts(source):
             unplaced[source.name] = source
+        else:
+            source.problem = _lack_of_pools(source.found)
     if unplaced:
         _place(cluster, unplaced)
+
+
+def _problem(source: Source, others: Mapping[str, Facts]) -> str:
+    """Return why no host can get a source. `others` has the VMs with its name on hosts that cannot get it."""
+    if "error" in source.found:
+        return with_variables(source.found["error"])
+    if len({offer["fingerprint"] for offer in source.offers.values() if "fingerprint" in offer}) > 1:
+        return f"it is not the same on {', '.join(source.offers)}; set kvm_import_host."
+    for host, vm in others.items():
+        if vm.get("incomplete"):
+            return f"the creation of VM '{vm['name']}' was interrupted on {host}; set kvm_import_host to that host."
+        return f"VM '{vm['name']}' exists on {host}; if it is another VM, set kvm_import_name."
+    return ""
+
+
+def _lack_of_pools(offer: Facts) -> str:
+    pools = ", ".join(offer.get("missing_pools", ()))
+    return f"pool {pools} is missing or inactive; create it, or set kvm_import_pool to another." if pools else ""
+
+
+def _able_hosts(source: Source) -> list[str]:
+    return [host for host, offer in source.offers.items() if "needs" in offer and not offer["missing_pools"]]
 
 
 def _place(cluster: Cluster, sources: Mapping[str, Source]) -> None:
@@ -124,9 +152,8 @@ def _place(cluster: Cluster, sources: Mapping[str, Source]) -> None:
         if record["name"] in vms:
             vms[record["name"]]["state"] = "running"
     for name, source in sources.items():
-        able = [host for host, offer in source.offers.items() if "needs" in offer]
         assigned = {key: value for key, value in source.found["options"].items() if key in ("project", "owner")}
-        vms[name] = {**source.found["needs"], **assigned, "name": name, "pinned_to": able}
+        vms[name] = {**source.found["needs"], **assigned, "name": name, "pinned_to": _able_hosts(source)}
     options = scheduling.options_of(cluster, scheduling.host_entries(cluster), vms)
     explanations = assign(options, sources, cluster.hosts)["explanations"]
     for name, source in sources.items():

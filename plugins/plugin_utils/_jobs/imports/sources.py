@@ -26,6 +26,7 @@ _OPTIONS = (
     *("src", "name", "format", "pool", "project", "owner", "convert", "identity", "guest"),
     *("networks", "pools", "storages", "input_options"),
 )
+_OLD_VOLUME = "it may belong to a deleted VM, or to an interrupted import on another host; set name, or"
 _OPTION = re.compile(rf"\b(set|correct|remove|in) ({'|'.join((*_OPTIONS, 'timeout'))})(?=[.,:]| to )")
 
 
@@ -61,6 +62,7 @@ class Source:
 def with_variables(message: str) -> str:
     """Return an error of kvm_import with the variables of the playbook in the place of its options."""
     message = message.replace("'identity: new'", "identity to new")
+    message = message.replace("attach it with 'volume' and 'pool', or", _OLD_VOLUME)
     return _OPTION.sub(r"\1 kvm_import_\2", message.replace("set another name", "set name"))
 
 

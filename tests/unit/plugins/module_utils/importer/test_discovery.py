@@ -17,6 +17,7 @@ from tests.unit.plugins.module_utils.importer.sources import write
 def survey(src, **options):
     host = Hypervisor(None, "")
     host.cached("names of networks", list)
+    host.cached("active pools", list)
     return discovery.survey(host, spec_of({"src": str(src), "networks": {"*": "lan"}, **options}))
 
 
@@ -35,6 +36,8 @@ def test_vms_of_all_formats_are_found(tmp_path):
     assert "must be a number" in broken["error"]
     assert (vmx["name"], vmx["macs"], vmx["needs"]["networks"]) == ("web", list(foreign.MACS), ["lan", "lan"])
     assert "is a link" in link["error"]
+    assert vmx["missing_pools"] == ["default"]
+    assert "has 4 VMs, which cannot have one name" in survey(tmp_path, name="one")["vms"][0]["error"]
     assert len(survey(tmp_path, format="proxmox")["vms"]) == 1
 
 

@@ -21,6 +21,7 @@ def found(name, **more):
     """Return a VM in a directory as the module _import_sources does."""
     path = f"/in/{name}.ova"
     identity = {"name": name, "uuid": f"u-{name}", "fingerprint": f"f-{name}", "exists": True, "is_listed": False}
+    identity["missing_pools"] = []
     return {"src": path, "location": path, **identity, "needs": {"memory": "8GiB", "vcpus": 1}, **more}
 
 
@@ -56,7 +57,7 @@ def test_vm_that_fits_nowhere_does_not_stop_the_others():
 
 def test_dead_host_may_have_the_vms_of_an_earlier_run():
     seen = {"h1": [found("web")], "h2": []}
-    with pytest.raises(ValidationError, match=r"kvm_import_host is missing, and .* h3, which did not answer"):
+    with pytest.raises(ValidationError, match=r"kvm_import_host is missing, and .* h3, which was not read"):
         rows(seen)
     assert rows(seen, import_host="h1") == [("h1", "web", False)]
 
@@ -71,13 +72,25 @@ def test_dead_host_may_have_the_vms_of_an_earlier_run():
     ],
 )
 def test_earlier_import_is_found_on_any_host(record, expected):
-    seen = {"h1": [found("web")], "h2": [], "h3": []}
+    seen = {"h1": [found("web", is_listed=True)], "h2": [], "h3": []}
     assert rows(seen, imported={"h3": [record]}, import_host="h1") == [expected]
 
 
+def test_vm_of_a_directory_is_not_imported_again_under_its_own_name():
+    record = {"name": "shop", "uuid": "other", "fingerprint": "f-web"}
+    assert rows(everywhere(found("web")), imported={"h2": [record]}) == [("h2", "shop", True)]
+
+
 def test_interrupted_import_continues_on_its_host():
-    vms = {"h3": [vm("web", "stopped"), vm("busy", memory="30GiB")]}
+    vms = {"h3": [vm("web", "stopped", incomplete=True), vm("busy", memory="30GiB")]}
     assert rows(everywhere(found("web")), vms) == [("h3", "web", False)]
+    assert "interrupted on h3" in rows({"h1": [found("web")], "h2": [], "h3": []}, vms, import_host="h1")[0]
+
+
+def test_vm_only_goes_to_a_host_with_its_pool():
+    lacking = found("web", missing_pools=["fast"])
+    assert rows({"h1": [lacking], "h2": [lacking], "h3": [found("web")]}) == [("h3", "web", False)]
+    assert "pool fast is missing" in rows(everywhere(lacking))[0]
 
 
 @pytest.mark.parametrize(
