@@ -119,9 +119,9 @@ class _Reader:
         self._read_controller()
         self._read_boot_order(nics)
         self._properties("agent", "enabled")
-        for key, reason in _REASONS.items():
-            if settings.text(key) not in ("", "0"):
-                vm.drop(key, reason)
+        for name, reason in _REASONS.items():
+            if settings.text(name) not in ("", "0"):
+                vm.drop(name, reason)
         vm.drop_all(settings.unused(_HARMLESS))
         return vm
 

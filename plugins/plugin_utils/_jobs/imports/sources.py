@@ -84,8 +84,8 @@ def _entry(common: Facts, own: Facts) -> dict[str, Any]:
     given = {name: value for name, value in {**common, **own}.items() if value not in (None, "")}
     if passwords_in(str(given.get("src"))) or "password" in given:
         raise ValidationError("kvm_import_src contains a password; set kvm_import_password instead.")
-    if error := argument_error(spec, given):
-        raise ValidationError(f"kvm_import_src: {error}")
+    if problem := argument_error(spec, given):
+        raise ValidationError(f"kvm_import_src: {problem}")
     result = ArgumentSpecValidator(spec).validate(given)
     if result.error_messages:
         raise ValidationError(f"kvm_import_src: {result.error_messages[0]}; correct the entry.")
