@@ -77,6 +77,11 @@ def _plan_running_hosts(cluster: Cluster) -> Plan:
         return Plan(
             [Step("playbooks/tasks/power/start_vms.yml", vms=reset)] if reset else [], {}, silence_notes(cluster)
         )
+    members = [host.name for host in cluster.hosts.values() if host.ha and host.settings["ha"]]
+    if state == "restarted" and not hosts and len(set(order.values())) == 1:
+        # With several turns, all VMs must stop before the first one starts.
+        restart = Step("playbooks/tasks/power/start_vms.yml", vms=[{**vm, "state": state} for vm in vms])
+        return Plan([Step("playbooks/tasks/power/join.yml", members), restart], {}, silence_notes(cluster))
     steps = [Step("playbooks/tasks/power/stop_vms.yml", vms=vms)] if state != "running" and vms else []
     if state == "stopped":
         check_stop(cluster, hosts)
@@ -89,7 +94,6 @@ def _plan_running_hosts(cluster: Cluster) -> Plan:
             [(name, "shut down") for name in hosts],
         )
     rebooted = hosts if state == "restarted" else []
-    members = [host.name for host in cluster.hosts.values() if host.ha and host.settings["ha"]]
     for name in rebooted:
         check_stop(cluster, [name])
         steps += [

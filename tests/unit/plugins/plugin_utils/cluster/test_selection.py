@@ -213,3 +213,10 @@ def test_hosts_stop_if_the_others_keep_the_quorum(online, select, state, votes, 
 def test_hosts_do_not_stop_if_the_others_lose_the_quorum(online, select, state, message):
     with pytest.raises(ValidationError, match=message):
         powered(online, select, state)
+
+
+@pytest.mark.parametrize(("select", "steps"), [("h2", ["start_vms"]), ("db2,web01", ["stop_vms", "start_vms"])])
+def test_restart_is_one_step_unless_it_has_an_order(select, steps):
+    plan = plan_power(cluster("kvm", VMS, select=select, power_state="restarted"))
+    assert steps_of(plan) == steps
+    assert {spec.get("state") for spec in plan.steps[-1]["vms"]} == {"restarted" if len(steps) == 1 else None}
