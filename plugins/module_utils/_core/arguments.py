@@ -89,6 +89,13 @@ def suggestion(name: str, choices: Collection[str]) -> str:
     return f"choose from {', '.join(choices)}." if len(choices) <= _MAX_LISTED else "ansible-doc lists the options."
 
 
+def _hint(name: str, spec: Spec) -> str:
+    """Return where an unknown option belongs. Users expect the size of a disk among the options of its VM."""
+    if name == "size" and "disks" in spec:
+        return "it is an option of disks; write 'disks: [{size: 20GiB}]'."
+    return suggestion(name, spec)
+
+
 def _errors(spec: Spec, arguments: Mapping[str, Any], prefix: str) -> Iterator[str]:
     aliases = {alias: option for option in spec.values() for alias in option.get("aliases", ())}
     for name, value in arguments.items():
@@ -96,7 +103,7 @@ def _errors(spec: Spec, arguments: Mapping[str, Any], prefix: str) -> Iterator[s
         if option is None:
             label, colon, path = prefix.rpartition(": ")
             unknown = printable(path + str(name)[:60])
-            yield f"{label}{colon}unknown option '{unknown}'; {suggestion(str(name), spec)}"
+            yield f"{label}{colon}unknown option '{unknown}'; {_hint(str(name), spec)}"
         elif value is not None:
             yield from list(_value_errors(option, value, prefix + name)) or _range_errors(name, value, prefix)
 

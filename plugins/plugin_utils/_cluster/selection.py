@@ -18,6 +18,8 @@ def play_selector(cluster: Cluster, bare: Collection[str] = BARE) -> Selector:
     play = cluster.play
     silent = ", ".join([*cluster.silent, *(name for name, host in cluster.others.items() if not host)])
     hint = f" VMs on {silent} were not read." if silent else ""
+    if cluster.dead:
+        hint += " The playbook list shows the VMs of a dead host, and recover starts them on the others."
     return Selector(
         ((name, vm) for name, host in play.items() if host for vm in host.vms), [*play, *cluster.off], bare, hint
     )
