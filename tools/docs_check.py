@@ -28,7 +28,7 @@ PATH = re.compile(r"`((?:docs|examples|extensions|inventories|playbooks|plugins|
 COLLECTION_NAME = re.compile(r"\bkvmops\.datacenter\.(\w+)")
 MAKE = re.compile(r"^ *(?:\$ )?make((?: +[a-z][a-z-]*)+)(?: *#.*)?$|`make ([a-z-]+)`", re.MULTILINE)
 TARGET = re.compile(r"^([a-z-]+):", re.MULTILINE)
-PLUGIN_TYPES = ("action", "doc_fragments", "filter", "inventory", "lookup", "module_utils", "modules")
+PLUGIN_TYPES = ("action", "callback", "doc_fragments", "filter", "inventory", "lookup", "module_utils", "modules")
 INLINE_COMMAND = re.compile(r"`(ansible(?:-[a-z]+)? [^`]+)`")
 GENERATED = ("CHANGELOG.md",)
 

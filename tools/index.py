@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from tools import variables
+from tools import commands, variables
 from tools.link import ROOT, link_collection
 
 PLUGINS = "ansible_collections.kvmops.datacenter.plugins"
@@ -60,14 +60,16 @@ def generate() -> dict[Path, str]:
     """Return the expected content of each generated file."""
     sys.path.insert(0, str(link_collection()))
     vm = format_json(module("module_utils._vm.options.option_schema").index())
+    declarations = module("plugin_utils._variables.declarations")
     return {
+        ROOT / "extensions/cli/commands.json": format_json(commands.commands(declarations.job_templates())) + "\n",
         ROOT / "plugins/module_utils/_domain/argument_spec_data.py": TEXT.format(
             title="Argument spec and device classes of VMs.",
             source="_vm/options/option_schema.py",
             name="INDEX",
             data=vm,
         ),
-        **dict(variables.generate(module("plugin_utils._variables.declarations"))),
+        **dict(variables.generate(declarations)),
     }
 
 

@@ -128,6 +128,15 @@ guests:
   kvm_guest_roles:
     description: 'Variable of [guests](guests.md): list of roles that the playbook `configure` applies.'
     type: list
+  kvm_guest_command:
+    description: 'Playbook `guest`: the program with its arguments, as a list or as in a shell. No shell runs it.'
+    type: raw
+  kvm_guest_encoding:
+    description: Encoding of its output, such as `cp850` for Windows. The default is UTF-8.
+    type: str
+  kvm_guest_timeout:
+    description: Seconds to wait for it. The default is 120.
+    type: int
 
 selection:
   kvm_select:
@@ -678,6 +687,13 @@ __awx_job_templates:
       kvm_drill_host: { question_name: Host (for the other failures), type: multiplechoice, choices: "{{ groups.kvm_hosts }}" }
       kvm_drill_interfaces: { question_name: "Interfaces (for link, separated by commas)", type: text }
       kvm_drill_force: { question_name: Also outside the maintenance windows, type: multiplechoice, choices: ["false", "true"], default: "false" }
+  guest:
+    description: Run a command in guests, through their agents. Whoever may run this template is root in all guests.
+    survey:
+      kvm_select: { question_name: "VMs, such as web01, web*, or tag_web (separated by commas)", type: text, required: true }
+      kvm_guest_command: { question_name: Program with its arguments, type: text, required: true }
+      kvm_guest_encoding: { question_name: "Encoding of the output, such as cp850", type: text }
+      kvm_guest_timeout: { question_name: Timeout in seconds, type: integer, min: 1, max: 86400 }
   ha:
     description: Manage the cluster for high availability.
     survey:
@@ -702,6 +718,10 @@ __awx_job_templates:
       kvm_invite_valid_for: { question_name: Seconds until the invitation expires, type: integer, min: 1, max: 2592000 }
       kvm_invite_list: { question_name: Only list the invitations, type: multiplechoice, choices: ["false", "true"] }
       kvm_invite_revoke: { question_name: "Revoke these IDs (separated by commas), or all", type: text }
+  list:
+    description: List the VMs with their hosts, states, addresses, sizes, and last backups.
+    survey:
+      kvm_select: { question_name: "Only these VMs, such as web01, web*, or tag_web (separated by commas)", type: text }
   migrate:
     description: Migrate VMs to other hosts.
     survey:

@@ -27,7 +27,7 @@ LINTERS = {
     "ruff-format": ["ruff", "format", "--check", "."],
     "mypy-plugins": ["mypy", PLUGINS],
     "mypy-tools": ["env", f"MYPYPATH={LIBRARY}", "mypy", "tools", "roles/ha_watchdog/files/VirtualDomain"],
-    "mypy-console": ["mypy", "roles/web_console/files", "playbooks/files"],
+    "mypy-console": ["mypy", "roles/web_console/files", "playbooks/files", "extensions/cli"],
     "mypy-eda": ["mypy", "extensions/eda/plugins/event_source/events.py"],
     "mypy-lab": ["mypy", "--package", "kvmlab"],
     "yamllint": ["yamllint", "--strict", "."],

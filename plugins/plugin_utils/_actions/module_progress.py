@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 import time
 import uuid
@@ -39,7 +40,8 @@ class ProgressAction(ModuleAction):
         def show() -> None:
             nonlocal shown
             for line in self._lines_in(path)[shown:] if time.monotonic() >= first else ():
-                Display().display(f"{label} {line}")
+                # With JSON, the standard output has only that document.
+                Display().display(f"{label} {line}", stderr="KVMOPS_JSON" in os.environ)
                 shown += 1
 
         with call_repeatedly(show, _INTERVAL):

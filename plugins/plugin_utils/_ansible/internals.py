@@ -83,3 +83,10 @@ def id_of(task: Task) -> str:
 def name_of(plugin: Any) -> str:
     """Return the name under which Ansible keeps the options of a plugin."""
     return str(plugin._load_name)
+
+
+def parts_of(result: Any) -> tuple[str, Task, Any]:
+    """Return the host, the task, and the values of the result that a callback gets. They are public since 2.19."""
+    if hasattr(result, "result"):
+        return result.host.get_name(), result.task, result.result
+    return result._host.get_name(), result._task, result._result

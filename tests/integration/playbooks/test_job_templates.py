@@ -185,6 +185,19 @@ def test_power(jobs: Jobs, domain: Any) -> None:
 
 
 @pytest.mark.oldest
+def test_list(jobs: Jobs, domain: Any) -> None:
+    assert re.search(rf"{NAME} +{FIRST} +stopped", jobs.run("list", {"kvm_select": NAME}, FIRST).output)
+
+
+@pytest.mark.oldest
+def test_guest(jobs: Jobs, domain: Any) -> None:
+    """The VM has no guest. test_command.py has one."""
+    domain.create()
+    job = jobs.run("guest", {"kvm_select": NAME, "kvm_guest_command": "true"}, FIRST, code=2)
+    assert re.search(f"{NAME}.* agent", job.output)
+
+
+@pytest.mark.oldest
 def test_snapshot(jobs: Jobs, run_module: Modules) -> None:
     assert_success(run_module(FIRST, "kvm_pool", **POOL))
     disks = [{"name": "root", "size": "1MiB", "pool": NAME}]
