@@ -40,6 +40,8 @@ TYPES = {
     "bandwidth": "str dict",
 }
 EXCEPTIONS = {
+    # It is also a list of sources. As the type list, a path with a comma would be split.
+    "kvm_import_src",
     # Released.
     "kvm_only_guests",
     "kvm_volume.remote_src",

@@ -1,12 +1,14 @@
 # Copyright: (c) 2026, KVM Ops
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The planners of the playbooks list and guest."""
+"""The planners of the playbooks list and guest, and hints for new users."""
 
 from __future__ import annotations
 
 import pytest
+from ansible_collections.kvmops.datacenter.plugins.module_utils._core.arguments import argument_error
 from ansible_collections.kvmops.datacenter.plugins.module_utils._core.errors import ValidationError
+from ansible_collections.kvmops.datacenter.plugins.module_utils._domain.argument_spec import member_arguments
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.guest import plan_guests
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._jobs.listing import plan_list
 
@@ -56,3 +58,7 @@ def test_command_only_runs_in_running_guests():
 def test_command_needs_a_running_guest(select, message):
     with pytest.raises(ValidationError, match=message):
         plan_guests(cluster("kvm", VMS, select=select, guest_command="true"))
+
+
+def test_size_of_a_vm_is_an_option_of_its_disks():
+    assert "it is an option of disks" in argument_error(member_arguments(), {"name": "web", "size": "20GiB"})
