@@ -15,7 +15,7 @@ from ..._core.arguments import argument_error
 from ..._core.errors import ValidationError
 from ..._core.text import check_xml_text
 from ..._domain.argument_spec import vm_arguments
-from ..options.spec import check_vm_name, check_wait
+from ..options.spec import check_vm_name, check_wait, cluster_macs_option
 
 FORMATS = ("ova", "vmx", "proxmox", "qcow2")
 _SCHEMES = ("vpx", "esx", "ssh")
@@ -42,14 +42,7 @@ def import_options() -> dict[str, Any]:
         "guest": {"type": "str"},
         "password": {"type": "str", "no_log": True},
         "input_options": {"type": "dict", "default": {}},
-        "cluster_macs": {
-            "type": "dict",
-            "options": {
-                "owners": {"type": "dict", "default": {}},
-                "position": {"type": "int", "default": 0},
-                "hosts": {"type": "int", "default": 1},
-            },
-        },
+        **cluster_macs_option(),
         "usage": {"type": "bool", "default": False},
     }
 

@@ -23,7 +23,7 @@ from ..._libvirt.record_store import read_store
 from ..current.facts import read_current_facts, read_facts
 from ..current.migrated import ForgetMigrated, migrated_to
 from ..current.state import VmState, read_domain, require_domain
-from ..options.spec import VmSpec, check_list
+from ..options.spec import VmSpec, check_list, cluster_macs_option
 from .ha import with_ha
 from .plan import plan_vm
 
@@ -229,14 +229,7 @@ def fleet_options() -> dict[str, Any]:
         "parallel": {"type": "int", "default": 4},
         "turn": {"type": "list", "elements": "int"},
         "usage": {"type": "bool", "default": False},
-        "cluster_macs": {
-            "type": "dict",
-            "options": {
-                "owners": {"type": "dict", "default": {}},
-                "position": {"type": "int", "default": 0},
-                "hosts": {"type": "int", "default": 1},
-            },
-        },
+        **cluster_macs_option(),
         "cluster_cpu": {
             "type": "dict",
             "options": {"model": {"type": "str"}, "hosts": {"type": "list", "elements": "dict"}},

@@ -260,6 +260,16 @@ def _with_transient_disks(
     return {**devices, "disks": disks}
 
 
+def cluster_macs_option() -> dict[str, Any]:
+    """Return the argument spec of the option with which playbooks keep MAC addresses unique in a cluster."""
+    options = {
+        "owners": {"type": "dict", "default": {}},
+        "position": {"type": "int", "default": 0},
+        "hosts": {"type": "int", "default": 1},
+    }
+    return {"cluster_macs": {"type": "dict", "options": options}}
+
+
 def check_vm_name(name: Any) -> str:
     """Return the name of a VM; raise ValidationError if it is invalid."""
     return check_name("VM", name)
