@@ -248,6 +248,13 @@ def switch_without_configuration(vm: Vm, image: str) -> None:
     vm.lab.libvirt(vm.host).defineXML(config)
 
 
+def list_in_journal(vm: Vm, volumes: list[str]) -> None:
+    entries = "".join(f"<volume operation='snapshot' name='{volume}'/>" for volume in volumes)
+    journal = f"<vm><journal>{entries}</journal></vm>"
+    config = libvirt.VIR_DOMAIN_AFFECT_CONFIG
+    vm.domain.setMetadata(libvirt.VIR_DOMAIN_METADATA_ELEMENT, journal, "kvmops", NAMESPACE, config)
+
+
 @pytest.mark.parametrize("switch", [switch_without_libvirt, switch_without_configuration])
 def test_image_that_libvirt_has_not_recorded(vm: Vm, switch: Callable[[Vm, str], None]) -> None:
     """libvirt was killed while it created a snapshot. The next run loses nothing, even if the VM ends afterwards."""
@@ -256,15 +263,26 @@ def test_image_that_libvirt_has_not_recorded(vm: Vm, switch: Callable[[Vm, str],
     model.write()
     name = f"{vm.name}-root.lost.qcow2"
     switch(vm, f"{POOL}/{name}")
-    entries = "".join(f"<volume operation='snapshot' name='{volume}'/>" for volume in (*volumes, f"default/{name}"))
-    journal = f"<vm><journal>{entries}</journal></vm>"
-    config = libvirt.VIR_DOMAIN_AFFECT_CONFIG
-    vm.domain.setMetadata(libvirt.VIR_DOMAIN_METADATA_ELEMENT, journal, "kvmops", NAMESPACE, config)
+    list_in_journal(vm, [*volumes, f"default/{name}"])
     model.write()
     model.create()
     model.write()
     vm.domain.destroy()
     model.check()
+    model.delete()
+    model.check()
+    assert vm.volumes() == volumes
+
+
+def test_overlay_that_qemu_has_not_formatted(vm: Vm) -> None:
+    """libvirt was killed after it had created the empty file for an overlay."""
+    vm.ensure(disks=[{"name": "root", "size": "1MiB"}], memory="16MiB", nics=[], state="paused")
+    volumes, model = vm.volumes(), Model(vm)
+    model.write()
+    name = f"{vm.name}-vda.snap1.qcow2"
+    vm.lab.exec(vm.host, "touch", f"{POOL}/{name}")
+    list_in_journal(vm, [*volumes, f"default/{name}"])
+    model.create()
     model.delete()
     model.check()
     assert vm.volumes() == volumes

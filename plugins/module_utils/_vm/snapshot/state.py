@@ -39,8 +39,12 @@ class VmImages:
 
     @property
     def origins(self) -> set[str]:
-        """Return the images that the disks had before their first snapshot. No snapshot owns them."""
-        return {image for image in self.own - self.files if self.backing.get(image) not in self.own}
+        """Return the images that the disks had before their first snapshot. No snapshot owns them.
+
+        An empty file is an overlay that libvirt has created, and that QEMU has not formatted any more.
+        """
+        images = (image for image in self.own - self.files if self.backing.get(image) not in self.own)
+        return {image for image in images if self.volumes[image].capacity or self.volumes[image].allocation}
 
     def unneeded(self) -> list[str]:
         """Return the volumes that remain to be deleted, or to be merged with their overlay."""
