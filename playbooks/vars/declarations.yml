@@ -505,6 +505,28 @@ selftest:
     type: str
     default: .
 
+molecule:
+  kvm_molecule_through_host:
+    description: Connect to each instance through its host. Set it to `false` if the hosts have no address in the networks of the instances.
+    type: bool
+    default: true
+  kvm_molecule_run:
+    description: 'Playbook `molecule_destroy`: delete the instances of the run with this ID.'
+    type: str
+  kvm_molecule_older_than:
+    description: 'Playbook `molecule_destroy`: delete the instances that are older, such as `12h` or `2d`.'
+    type: str
+  kvm_molecule_instances:
+    description: 'Playbook `molecule_create` outside of Molecule: the list of `platforms`, or its YAML.'
+    type: raw
+  kvm_molecule_public_key:
+    description: 'Playbook `molecule_create` outside of Molecule: the SSH key for the instances. Each key is another run.'
+    type: str
+  kvm_molecule_scenario:
+    description: 'Playbook `molecule_create` outside of Molecule: what the list of instances shows as their scenario.'
+    type: str
+    default: unknown
+
 bundle:
   kvm_bundle_dest:
     description: Directory on the control node for the archive.
@@ -727,6 +749,17 @@ __awx_job_templates:
     survey:
       kvm_migrate_vms: { question_name: VMs, type: multiselect, choices: "{{ __awx_choices.kvm_vms }}", required: true }
       kvm_migrate_destination: { question_name: Possible destinations, type: multiselect, choices: "{{ groups.kvm_hosts }}", required: true }
+  molecule_create:
+    description: Create VMs for a test, as Molecule does for the platforms of a scenario.
+    survey:
+      kvm_molecule_instances: { question_name: The list of platforms as YAML, type: textarea, required: true }
+      kvm_molecule_public_key: { question_name: Public SSH key for the instances, type: textarea, required: true }
+      kvm_molecule_scenario: { question_name: What they are for, type: text }
+  molecule_destroy:
+    description: Delete VMs that runs of Molecule have left. Without answers, list them.
+    survey:
+      kvm_molecule_run: { question_name: Those of the run with this ID, type: text }
+      kvm_molecule_older_than: { question_name: "Those that are older, such as 12h or 2d", type: text }
   network:
     description: Manage the networks and security groups of the inventory.
     delegated: true

@@ -190,6 +190,24 @@ def test_list(jobs: Jobs, domain: Any) -> None:
 
 
 @pytest.mark.oldest
+def test_molecule_create(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
+    """The VM has no guest. test_molecule.py has some."""
+    assert_success(run_module(FIRST, "kvm_pool", **POOL))
+    instance = {"name": NAME, **EMPTY, "pool": NAME, "wait_for": "none"}
+    answers = {"kvm_molecule_instances": yaml.safe_dump([instance]), "kvm_molecule_public_key": "ssh-rsa AAAAB3"}
+    name = re.search(rf"{NAME}-\w{{10}}", jobs.run("molecule_create", answers, FIRST).output)[0]
+    assert lab.domain(FIRST, name).isActive()
+
+
+@pytest.mark.oldest
+def test_molecule_destroy(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
+    labels = {"fleet": "molecule-0a1b", "metadata": {"molecule_created": "unknown"}}
+    assert_success(run_module(FIRST, "kvm_vm", name=NAME, **EMPTY, **labels))
+    jobs.run("molecule_destroy", {"kvm_molecule_run": "0a1b"}, FIRST)
+    assert NAME not in [domain.name() for domain in lab.libvirt(FIRST).listAllDomains()]
+
+
+@pytest.mark.oldest
 def test_guest(jobs: Jobs, domain: Any) -> None:
     """The VM has no guest. test_command.py has one."""
     domain.create()

@@ -243,7 +243,9 @@ def _without_skipped(
     """
     found = origins.hosts()
     closed = [host.name for host in cluster.hosts.values() if host.in_maintenance]
-    managed, unknown, waiting, silent = [], [], [], cluster.silent
+    managed, unknown, waiting = [], [], []
+    # The names of the instances of Molecule have the ID of their run.
+    silent = [] if cluster.settings.get("has_new_names") else cluster.silent
     for vm in (vm for vm in vms if str(vm["name"]) not in recorded):
         name = str(vm["name"])
         if name not in found and silent and (cluster.outside or vm.get("host") not in (*cluster.hosts, *cluster.off)):

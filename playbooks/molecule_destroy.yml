@@ -1,0 +1,18 @@
+---
+# Deletes the VMs of a Molecule scenario, or lists and deletes those that runs have left. See docs/molecule.md.
+# In Molecule, it runs itself again, with the inventory of the hosts.
+- name: Delete the instances of Molecule
+  hosts: "{{ 'localhost' if __kvm_in_molecule else 'kvm_hosts' }}"
+  gather_facts: false
+  vars:
+    __kvm_summary: true
+    __kvm_in_molecule: "{{ lookup('ansible.builtin.env', 'MOLECULE_FILE') != '' }}"
+    __kvm_molecule_phase: destroy
+  tasks:
+    - name: Check the control node
+      kvmops.datacenter._begin:
+      run_once: true
+      tags: [always]
+
+    - name: Include the tasks for the scenario, or those for the hosts
+      ansible.builtin.include_tasks: tasks/molecule/{{ 'scenario' if __kvm_in_molecule else 'destroy' }}.yml
