@@ -24,8 +24,8 @@ def table() -> Table:
 
 
 def pytest_collection_modifyitems(items):
-    """The failovers reset the lab, so the other benchmarks would lose their prepared host."""
-    items.sort(key=lambda item: item.path.name == "test_failover.py")
+    """Two files reset the lab, so the other benchmarks would lose their prepared host."""
+    items.sort(key=lambda item: item.path.name in ("test_failover.py", "test_small_jobs.py"))
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:

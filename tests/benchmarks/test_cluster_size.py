@@ -9,20 +9,11 @@ The large clusters are fakes: each host is a local connection to the test driver
 from __future__ import annotations
 
 import json
-import os
-import re
-import subprocess
 import sys
-import tempfile
-import time
-from contextlib import suppress
-from dataclasses import dataclass
-from pathlib import Path
 
 import pytest
 
-from tests.benchmarks.support import BIN, INVENTORY, ROOT
-from tests.integration.support.cleaning import remove_all
+from tests.benchmarks.cost import cost_of
 
 VMS_PER_HOST = 50
 DOMAIN = """<domain type='test'><name>{name}</name><memory unit='MiB'>64</memory><vcpu>1</vcpu><os><type>hvm</type></os>
@@ -33,43 +24,6 @@ MODULES_ONLY = [
     {"kvmops.datacenter.kvm_vm_info": {"addresses": False, "uri": "{{ kvm_uri }}"}},
     {"kvmops.datacenter.kvm_fleet": {"vms": "{{ own_vms }}", "uri": "{{ kvm_uri }}"}},
 ]
-
-
-@dataclass
-class Cost:
-    """CPU seconds of ansible-playbook with all its local processes, the peak of its memory in MiB, and its output."""
-
-    seconds: float
-    memory: int
-    output: str
-
-
-def memory_of(pid):
-    """Return the proportional set size in KiB of a process and of its workers."""
-    total = 0
-    with suppress(OSError, IndexError):
-        total = int(re.findall(r"^Pss: +(\d+)", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE)[0])
-    return total
-
-
-def cost_of(*arguments):
-    with tempfile.TemporaryFile("w+") as output:
-        environment = {**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg")}
-        command = [BIN / "ansible-playbook", *arguments]
-        process = subprocess.Popen(
-            command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, cwd=ROOT, env=environment
-        )
-        peak = 0
-        while not (ended := os.wait4(process.pid, os.WNOHANG))[0]:
-            with suppress(OSError):
-                workers = Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text().split()
-                peak = max(peak, sum(map(memory_of, [process.pid, *workers])))
-            time.sleep(0.2)
-        process.returncode = os.waitstatus_to_exitcode(ended[1])
-        output.seek(0)
-        cost = Cost(ended[2].ru_utime + ended[2].ru_stime, peak // 1024, output.read())
-    assert process.returncode == 0, cost.output[-3000:]
-    return cost
 
 
 def write_inventory(directory, size):
@@ -105,16 +59,3 @@ def test_provision_in_check_mode(size, tmp_path, table):
     table.add(f"provision --check, {size} hosts, {size * VMS_PER_HOST} VMs (CPU time)", provision.seconds, comparison)
     assert ratio <= 1.5
     assert 0 < provision.memory < 1024
-
-
-def test_site_without_changes(lab, table):
-    try:
-        cost = [cost_of("-i", INVENTORY, "kvmops.datacenter.site") for _run in range(2)][1]
-    finally:
-        for host in lab.hosts:
-            for name in ("web", "app", "db"):
-                remove_all(lab.libvirt(host), name)
-    tasks, lines = cost.output.count("\nTASK "), len(cost.output.splitlines())
-    table.add("site without changes, 3 hosts of the lab (CPU time)", cost.seconds, f"{tasks} tasks, {lines} lines")
-    assert ("No changes." in cost.output, "skipping" in cost.output) == (True, False), cost.output
-    assert (tasks <= 30, lines <= 120) == (True, True)
