@@ -18,11 +18,11 @@ Steps = dict[str, list[Facts]]
 def steps_by_host(plans: Plans, hosts: Sequence[str], first: Sequence[Step]) -> Steps:
     """Return the steps of the hosts of a play. All of them begin with the `first` ones."""
     # Ansible warns about subclasses of dict in a result.
-    nothing: list[Facts] = [dict(Step("playbooks/tasks/steps/nothing.yml", name="nothing to do"))]
     common: list[Facts] = [dict(step) for step in first]
-    steps: Steps = dict.fromkeys(hosts, common or nothing)
+    steps: Steps = dict.fromkeys(hosts, common)
     for cluster, plan in plans:
-        steps.update(dict.fromkeys(cluster.hosts, [*common, *_of_cluster(cluster, plan)] or nothing))
+        own = [*common, *_of_cluster(cluster, plan)]
+        steps.update(dict.fromkeys(cluster.hosts, own))
     return steps
 
 

@@ -141,8 +141,8 @@ def test_condition_can_exclude_the_first_host(tmp_path: Path) -> None:
     assert re.findall(r"changed: \[(\w+)\]", output) == ["h2"]
 
 
-def test_role_without_work_has_a_plain_step(tmp_path: Path) -> None:
-    assert "item=nothing to do" in output_of(tmp_path, "storage", {}, 0)
+def test_role_without_work_includes_no_file(tmp_path: Path) -> None:
+    assert "included:" not in output_of(tmp_path, "storage", {}, 0)
 
 
 AWX = {"awx_job_id": 1}

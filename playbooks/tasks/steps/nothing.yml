@@ -1,3 +1,0 @@
----
-# The step of a host that has nothing to do. An empty loop would be shown as skipped.
-[]
