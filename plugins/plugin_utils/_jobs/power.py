@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 from typing import Any
 
@@ -57,6 +58,16 @@ def _recordable(cluster: Cluster, hosts: list[str]) -> list[str]:
     return [host.name for host in closed if not host.vms]
 
 
+def _all_run(cluster: Cluster, names: Collection[str]) -> bool:
+    """Return whether these VMs run, and Pacemaker is not about to stop one."""
+    for host in cluster.hosts.values():
+        for vm in (vm for vm in host.vms if vm["name"] in names):
+            desired = host.ha.get("vms", {}).get(vm["name"], {}).get("desired_state", "running")
+            if vm["state"] != "running" or desired != "running" or vm.get("incomplete") or host.ha.get("error"):
+                return False
+    return True
+
+
 def _plan_running_hosts(cluster: Cluster) -> Plan:
     """Return the steps. Each word of the selection is a turn of the start order."""
     settings, selector = cluster.settings, play_selector(cluster)
@@ -77,6 +88,8 @@ def _plan_running_hosts(cluster: Cluster) -> Plan:
         return Plan(
             [Step("playbooks/tasks/power/start_vms.yml", vms=reset)] if reset else [], {}, silence_notes(cluster)
         )
+    if state == "running" and not hosts and _all_run(cluster, order):
+        return Plan(notes=silence_notes(cluster))
     members = [host.name for host in cluster.hosts.values() if host.ha and host.settings["ha"]]
     if state == "restarted" and not hosts and len(set(order.values())) == 1:
         # With several turns, all VMs must stop before the first one starts.

@@ -15,3 +15,9 @@ def test_reset_skips_a_stopped_vm():
     (step,) = plan_power(cluster("kvm", vms, select="all", power_state="reset")).steps
     assert step["name"] == "start_vms"
     assert {spec["name"]: spec["state"] for spec in step["vms"]} == {"a": "reset", "b": "reset"}
+
+
+def test_only_a_vm_that_does_not_run_needs_steps():
+    vms = {"h1": [vm("a"), vm("b", "paused")]}
+    assert plan_power(cluster("kvm", vms, select="a", power_state="running")).steps == []
+    assert plan_power(cluster("kvm", vms, select="all", power_state="running")).steps[-1]["name"] == "start_vms"
