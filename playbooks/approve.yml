@@ -49,7 +49,7 @@
 - name: Onboard the approved hosts
   hosts: "{{ hostvars.localhost['__kvm_onboard'] | default('!all') }}"
   gather_facts: false
-  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars_files: [vars/roles.json, vars/derived.yml]
   vars:
     __kvm_summary: true
   tasks:

@@ -4,7 +4,7 @@
 - name: Balance the cluster
   hosts: kvm_hosts
   gather_facts: false
-  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars_files: [vars/roles.json, vars/derived.yml]
   vars:
     __kvm_summary: true
   tasks:

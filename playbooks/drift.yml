@@ -4,7 +4,7 @@
   hosts: kvm_hosts
   gather_facts: false
   check_mode: true
-  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars_files: [vars/roles.json, vars/derived.yml]
   tasks:
     - name: Check the control node
       kvmops.datacenter._begin:

@@ -4,7 +4,7 @@
 - name: Create the instances of Molecule
   hosts: "{{ 'localhost' if __kvm_in_molecule else 'kvm_hosts' }}"
   gather_facts: false
-  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars_files: [vars/roles.json, vars/derived.yml]
   vars:
     __kvm_summary: true
     __kvm_in_molecule: "{{ lookup('ansible.builtin.env', 'MOLECULE_FILE') != '' }}"

@@ -9,6 +9,7 @@
     - name: Check the control node
       kvmops.datacenter._begin:
       run_once: true
+      throttle: "{{ lookup('kvmops.datacenter._preload', '_jobs/power.py:POWER') }}"
       tags: [always]
 
     - name: Plan the order of VMs and hosts

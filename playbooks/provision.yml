@@ -3,13 +3,14 @@
 - name: Manage VMs
   hosts: kvm_hosts
   gather_facts: false
-  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars_files: [vars/roles.json, vars/derived.yml]
   vars:
     __kvm_summary: true
   tasks:
     - name: Check the control node
       kvmops.datacenter._begin:
       run_once: true
+      throttle: "{{ lookup('kvmops.datacenter._preload', '_jobs/provision/rollout.py:ROLLOUT') }}"
       tags: [always]
 
     - name: End old rights before a desktop or a UUID gets another user

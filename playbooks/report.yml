@@ -3,7 +3,7 @@
 - name: Report the state of the datacenter
   hosts: "{{ kvm_only_hosts | default('kvm_hosts') }}"
   gather_facts: false
-  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars_files: [vars/roles.json, vars/derived.yml]
   tasks:
     - name: Check the control node
       kvmops.datacenter._begin:

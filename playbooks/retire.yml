@@ -3,7 +3,7 @@
 - name: Select the host to retire
   hosts: kvm_hosts
   gather_facts: false
-  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars_files: [vars/roles.json, vars/derived.yml]
   vars:
     __kvm_summary: true
   tasks:
@@ -51,7 +51,7 @@
 - name: Remove the host from the high availability cluster
   hosts: kvm_hosts
   gather_facts: false
-  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars_files: [vars/roles.json, vars/derived.yml]
   vars:
     __kvm_summary: true
     __ha_watchdog_retired: "{{ kvm_retire_host }}"
@@ -63,7 +63,7 @@
 - name: Retire the host
   hosts: kvm_hosts
   gather_facts: false
-  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars_files: [vars/roles.json, vars/derived.yml]
   vars:
     __kvm_summary: true
     host_onboarding_retire_host: "{{ kvm_retire_host }}"

@@ -3,7 +3,7 @@
 - name: Manage the datacenter
   hosts: kvm_hosts
   gather_facts: false
-  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars_files: [vars/roles.json, vars/derived.yml]
   vars:
     __kvm_summary: true
   tasks:
@@ -12,6 +12,7 @@
       kvmops.datacenter._begin:
         parts: [all]
       run_once: true
+      throttle: "{{ lookup('kvmops.datacenter._preload', 'site') }}"
       register: __kvm_site
       tags: [always]
 

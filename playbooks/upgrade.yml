@@ -3,7 +3,7 @@
 - name: Update the hosts
   hosts: kvm_hosts
   gather_facts: false
-  vars_files: [vars/roles.yml, vars/derived.yml]
+  vars_files: [vars/roles.json, vars/derived.yml]
   vars:
     __kvm_summary: true
   tasks:

@@ -11,6 +11,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, Callable
 
+import yaml
+
 from tools.link import ROOT
 
 Option = Mapping[str, Any]
@@ -29,7 +31,8 @@ def generate(declarations: Any) -> Iterator[tuple[Path, str]]:
     roles = {role: declarations.role_options(role) for role in declarations.roles()}
     header = HEADER.format("the argument specs of the roles")
     mappings = {role: "".join(_mapping(role, options, declarations.source_of)) for role, options in roles.items()}
-    yield ROOT / "playbooks/vars/roles.yml", header + "".join(mappings.values())
+    # Ansible reads this file again for each task on each host, and JSON four times as fast as YAML.
+    yield ROOT / "playbooks/vars/roles.json", json.dumps(yaml.safe_load("".join(mappings.values())), indent=2) + "\n"
     # For playbooks/tasks/access.yml, whose playbooks must not get the variables of other roles.
     yield ROOT / "roles/access_control/vars/inventory.yml", header + mappings["access_control"]
     for role, options in roles.items():

@@ -4,6 +4,7 @@
   kvmops.datacenter._read:
     planner: "{{ __kvm_planner }}"
   register: __kvm_read
+  throttle: "{{ lookup('kvmops.datacenter._preload', __kvm_planner) }}"
 
 - name: Plan for all hosts
   kvmops.datacenter._plan:

@@ -1,5 +1,5 @@
 ---
-# Variables of the roles that do not simply have the value of one inventory variable. They replace those in roles.yml.
+# Variables of the roles that do not simply have the value of one inventory variable. They replace those in roles.json, which is generated.
 # Those with two underscores tell the planners what the inventory has.
 
 __host_onboarding_enabled: "{{ kvm_manage_hosts | default(true) | bool }}"

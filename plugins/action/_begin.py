@@ -13,6 +13,11 @@ from ansible.plugins.action import ActionBase
 OLDEST = (2, 18)
 
 
+def is_too_old(version: Any) -> bool:
+    """Return whether the variable ansible_version names a version that cannot load the collection."""
+    return (version["major"], version["minor"]) < OLDEST
+
+
 class ActionModule(ActionBase):
     _requires_connection = False
 
@@ -21,7 +26,7 @@ class ActionModule(ActionBase):
         super().run(tmp, task_vars)
         # Ansible only warns about requires_ansible of meta/runtime.yml.
         version = task_vars["ansible_version"]
-        if (version["major"], version["minor"]) < OLDEST:
+        if is_too_old(version):
             message = (
                 f"ansible-core {version['full']}: kvmops.datacenter needs {OLDEST[0]}.{OLDEST[1]} or newer; upgrade "
                 "ansible-core on the control node. In AWX, select an execution environment that you have built as in "

@@ -24,6 +24,7 @@ from .._xml.fields import Element, PropertyChange
 from .._xml.xml import remove_element
 
 NAMESPACE = "urn:kvmops:datacenter:1"
+BALLOONED_FROM = "ballooned_from"
 
 
 def _q(tag: str) -> str:
@@ -333,3 +334,9 @@ def metadata_xml(domain: Any) -> str | None:
         element.tag = etree.QName(element).localname
     etree.cleanup_namespaces(copy)
     return etree.tostring(copy, encoding="unicode")
+
+
+def ballooned_from(live: Any) -> int:
+    """Return the memory of a VM before the playbook balance has shrunk it in bytes, or 0."""
+    size = read_metadata(live).get(BALLOONED_FROM)
+    return parse_size(size, BALLOONED_FROM) if size else 0

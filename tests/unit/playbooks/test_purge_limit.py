@@ -21,5 +21,5 @@ from tools.link import ROOT
     ],
 )
 def test_limit_reaches_the_role(name, inventory, expected):
-    template = yaml.safe_load((ROOT / "playbooks" / "vars" / "roles.yml").read_text())[name]
+    template = yaml.safe_load((ROOT / "playbooks" / "vars" / "roles.json").read_text())[name]
     assert NativeEnvironment().from_string(template).render(inventory) == expected

@@ -16,8 +16,8 @@ from ..._core.errors import KvmError
 from ..._core.hypervisor import Hypervisor
 from ..._domain.devices.disk import is_stateless
 from ..._domain.memory_sizes import memory_of
+from ..._domain.metadata import ballooned_from
 from ..._failover.member import read_member
-from ..._vm.changes.ballooned import ballooned_from
 from ..._vm.current import journal
 from ..._vm.current.migrated import migrated_to
 from ..._vm.current.state import VmState

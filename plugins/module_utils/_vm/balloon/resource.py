@@ -19,9 +19,10 @@ from ..._core.units import KIB, MIB, format_size, parse_size
 from ..._core.wait import wait_for
 from ..._domain.live_methods import LIVE
 from ..._domain.memory_sizes import memory_of
+from ..._domain.metadata import BALLOONED_FROM, ballooned_from
 from ..._libvirt.capacity import hardware_facts
 from ..._libvirt.domain_status import status_of
-from ..changes.ballooned import FIELD, ForgetBallooning, ballooned_from
+from ..changes.ballooned import ForgetBallooning
 from ..changes.config import write_metadata
 from ..current.journal import interrupted_operations
 from ..current.state import VmState, read_domain, require_domain
@@ -54,7 +55,7 @@ class SetBalloon(Change):
 
     def apply(self, host: Hypervisor) -> None:
         domain, kib = require_domain(host, self.guest.name), self.size // KIB
-        write_metadata(domain, {FIELD: format_size(self.guest.memory)}, LIVE)
+        write_metadata(domain, {BALLOONED_FROM: format_size(self.guest.memory)}, LIVE)
         domain.setMemoryFlags(kib, LIVE)
         try:
             wait_for(lambda: domain.info()[2] == kib, _SECONDS, f"the guest did not adjust to {_rounded(self.size)}")

@@ -14,20 +14,11 @@ from typing import Any
 
 from ..._core.hypervisor import Hypervisor
 from ..._core.plan import Change
-from ..._core.units import parse_size
 from ..._domain.live_methods import LIVE
 from ..._domain.memory_sizes import memory_max_of, set_memory
-from ..._domain.metadata import read_metadata
+from ..._domain.metadata import BALLOONED_FROM, ballooned_from
 from ..current.state import require_domain
 from .config import write_metadata
-
-FIELD = "ballooned_from"
-
-
-def ballooned_from(live: Any) -> int:
-    """Return the memory of a VM before it was shrunk in bytes, or 0."""
-    size = read_metadata(live).get(FIELD)
-    return parse_size(size, FIELD) if size else 0
 
 
 def before_ballooning(live: Any) -> Any:
@@ -50,4 +41,4 @@ class ForgetBallooning(Change):
     difference = (summary, None, None)
 
     def apply(self, host: Hypervisor) -> None:
-        write_metadata(require_domain(host, self.vm), {FIELD: None}, LIVE)
+        write_metadata(require_domain(host, self.vm), {BALLOONED_FROM: None}, LIVE)

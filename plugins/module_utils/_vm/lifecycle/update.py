@@ -17,11 +17,11 @@ from ..._domain.devices.device import SEED, SEED_TITLE, DeviceSpec, has_user_ali
 from ..._domain.devices.disk import Disk, image_source, source_of, target_of
 from ..._domain.ignition import IGNITION, TITLE
 from ..._domain.memory_sizes import memory_of
-from ..._domain.metadata import edit_metadata, metadata_changes
+from ..._domain.metadata import ballooned_from, edit_metadata, metadata_changes
 from ..._domain.properties.boot import secure_boot_warnings
 from ..._domain.properties.vcpus_memory import without_balloon
 from ..._xml.xml import to_xml
-from ..changes.ballooned import ForgetBallooning, ballooned_from, before_ballooning
+from ..changes.ballooned import ForgetBallooning, before_ballooning
 from ..changes.config import Configure, SetMetadata, plan_entry
 from ..context.fixed_addresses import FIXED_ADDRESSES
 from ..context.plan_context import PlanContext
