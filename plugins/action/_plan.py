@@ -109,8 +109,9 @@ def _compared(planner: Planner, clusters: list[Cluster]) -> Iterator[tuple[Clust
 
 
 def _add_to_summary(plan: Plan, task_vars: Facts) -> None:
-    # With tags, a step of the plan may not run.
-    runs_all = "all" in task_vars["ansible_run_tags"] and not task_vars["ansible_skip_tags"]
-    if summary.ENABLED in task_vars and runs_all:
+    if summary.ENABLED not in task_vars:
+        return
+    # With tags, a step for the hosts may not run.
+    if "all" in task_vars["ansible_run_tags"] and not task_vars["ansible_skip_tags"]:
         summary.record(summary.Change("", host, text) for host, text in plan.changes)
-        summary.record(summary.Change(vm, "", text, True) for vm, text in plan.vms)
+    summary.record(summary.Change(vm, "", text, True) for vm, text in plan.vms)

@@ -127,7 +127,7 @@ class Plan:
     facts: dict[str, Any] | None = None
     # Number of changes that were applied. It is lower than their total if the plan failed.
     done: int = 0
-    # Reasons why guest data is deleted at once, by pool.
+    # Reasons why guest data is deleted at once, by pool. The reason is "" if it goes to the trash.
     no_trash: dict[str, str] = field(default_factory=dict)
 
     @property
@@ -159,8 +159,15 @@ class Plan:
             pairs = zip(self.changes, [*self.changes[1:], Change()])
             causes = (change for change, following in pairs if not following.ends_activation)
             return [dict(vars(entry)) for change in causes for entry in change.lines()]
-        notes = {pool: f" (cannot be undone: {reason})" for pool, reason in self.no_trash.items() if reason}
-        return [{"summary": entry.summary + notes.get(entry.trash, ""), "when": entry.when} for entry in self.entries()]
+        return [self._line(entry) for entry in self.entries()]
+
+    def _line(self, entry: PlanEntry) -> dict[str, Any]:
+        line = {"summary": entry.summary, "when": entry.when}
+        if self.no_trash.get(entry.trash):
+            line["summary"] += f" (cannot be undone: {self.no_trash[entry.trash]})"
+        elif entry.trash in self.no_trash:
+            line["trash"] = entry.trash
+        return line
 
     def entries(self) -> list[PlanEntry]:
         """Return the entries of all changes."""

@@ -19,7 +19,11 @@ def play_selector(cluster: Cluster, bare: Collection[str] = BARE) -> Selector:
     silent = ", ".join([*cluster.silent, *(name for name, host in cluster.others.items() if not host)])
     hint = f" VMs on {silent} were not read." if silent else ""
     if cluster.dead:
-        hint += " The playbook list shows the VMs of a dead host, and recover starts them on the others."
+        dead = " or ".join(cluster.dead)
+        hint += (
+            f" The VM may be on {dead}, which is dead or has failed: the playbook list shows its VMs, and the "
+            f"playbook recover with kvm_recover_host={dead} starts them on the other hosts."
+        )
     return Selector(
         ((name, vm) for name, host in play.items() if host for vm in host.vms), [*play, *cluster.off], bare, hint
     )

@@ -42,7 +42,7 @@ class Plan(Generic[Part]):
     notes: list[str] = field(default_factory=list)
     # For the summary: changes that no module of the collection reports, by host.
     changes: list[tuple[str, str]] = field(default_factory=list)
-    # The same by VM.
+    # The same by VM, or by another subject.
     vms: list[tuple[str, str]] = field(default_factory=list)
     # Public results of the role. Each is a dictionary, and those of all clusters are merged.
     variables: dict[str, Mapping[str, Any]] = field(default_factory=dict)

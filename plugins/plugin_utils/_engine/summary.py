@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
+from ...module_utils._core.other_hosts import TRASH_DAYS
 from .store import Log
 
 # The playbooks of the collection set this variable. It is false for a task that only tries something.
@@ -28,6 +30,12 @@ _KINDS = {
     "kvm_template": "template {}",
 }
 _OF_HOSTS = ("", _KINDS["kvm_host_trust"])
+# Their plans name files and units, which only the diff shows.
+_SERVICES = {"_access": "access control", "_monitoring": "monitoring", "_web_console": "web console"}
+_SERVICE_CHANGES = {"absent": "remove", "updated": "update the rights"}
+_TRASH = "keep the deleted data in the trash"
+# The beginnings of what a line always has.
+_OUTCOMES = ("on ", "failed", "backup ", _TRASH)
 _FOR_VMS = (
     "_balloon",
     "_recover",
@@ -58,6 +66,10 @@ def changes_in(module: str, arguments: Mapping[str, Any], result: Mapping[str, A
     errors = result.get("errors") or {}
     if result.get("failed") and not errors:
         return
+    if module in _SERVICES:
+        text = _SERVICE_CHANGES.get(arguments.get("state", ""), "set up")
+        yield from [Change(_SERVICES[module], host, text)] if result.get("plan") else ()
+        return
     vms = {vm["name"]: vm for vm in result.get("vms") or ()}
     for entry in result.get("plan") or ():
         name = entry.get("name") or (result.get("vm") or {}).get("name", "")
@@ -72,6 +84,29 @@ def changes_in(module: str, arguments: Mapping[str, Any], result: Mapping[str, A
             yield Change(subject, place, entry["summary"] + (" at the next boot" if entry["when"] != "now" else ""))
     yield from (Change(*_subject(module, name, host), _FAILED) for name in errors)
     yield from _status_of_vms(result, host) if module == "kvm_fleet" else ()
+    yield from _backups(arguments, result, host) if module == "kvm_backup" else ()
+    yield from _trash(module, arguments, result, host)
+
+
+def _backups(arguments: Mapping[str, Any], result: Mapping[str, Any], host: str) -> Iterator[Change]:
+    """Yield the ID of each new backup, or the host of each restored VM."""
+    planned = {entry["name"] for entry in result.get("plan") or ()} - set(result.get("errors") or ())
+    if arguments.get("state") == "restored":
+        yield from (Change(name, "", f"on {host}") for name in sorted(planned))
+        return
+    for vm in result.get("vms") or ():
+        if vm["name"] in planned and vm.get("backup"):
+            yield Change(vm["name"], "", f"backup {vm['backup']['id']}")
+
+
+def _trash(module: str, arguments: Mapping[str, Any], result: Mapping[str, Any], host: str) -> Iterator[Change]:
+    """Yield until when the deleted data of each object can be restored, and how."""
+    plan = result.get("plan") or ()
+    undefined = {entry.get("name") for entry in plan if entry["summary"] == "undefine VM"}
+    for name in dict.fromkeys(entry["name"] for entry in plan if "trash" in entry and "name" in entry):
+        end = datetime.now() + timedelta(days=int(arguments.get("trash_days") or TRASH_DAYS))
+        cure = "run the playbook undelete" if name in undefined else "use kvm_trash"
+        yield Change(*_subject(module, name, host), f"{_TRASH} until {end:%Y-%m-%d %H:%M} (to undo, {cure})", True)
 
 
 def _subject(module: str, name: str, host: str) -> tuple[str, str]:
@@ -138,8 +173,11 @@ def summary(changes: Iterable[Change], check_mode: bool, missing: Sequence[str] 
 def _line(texts: list[str], limit: int) -> str:
     """Return the changes of an object. Those of a new one are implied, except for start, cluster, and address."""
     if texts[0].startswith("define "):
-        texts = [texts[0], *(text for text in texts if text.startswith(("start", "add to", "on ", "failed")))]
-    return "; ".join(_shortened(texts, limit))
+        texts = [texts[0], *(text for text in texts if text.startswith(("start", "add to", *_OUTCOMES)))]
+    if len(texts) <= limit + 1:
+        return "; ".join(texts)
+    outcome = [text for text in texts[limit:] if text.startswith(_OUTCOMES)]
+    return "; ".join([*_shortened([text for text in texts if text not in outcome], limit), *outcome])
 
 
 def _shortened(items: list[str], limit: int) -> list[str]:

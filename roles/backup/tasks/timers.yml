@@ -4,3 +4,6 @@
     name: "{{ inventory_hostname }}"
     policies: "{{ __backup_plan.hosts[inventory_hostname].policies }}"
     uri: "{{ backup_uri | default(omit) }}"
+  # The planner names the policies.
+  vars:
+    __kvm_summary: false

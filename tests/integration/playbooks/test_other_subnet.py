@@ -83,6 +83,8 @@ def test_the_plan_warns_and_the_next_wait_names_the_cure(lab: Lab, run_module: M
     results = migrated.results("kvm_migrate")
     (values,) = [vm["migration"] for _host, result in results for vm in result.get("vms", ()) if "migration" in vm]
     assert 0 < values["downtime_ms"] < 1000 * values["seconds"]
+    back = run("migrate", "--check", kvm_migrate_vms=VM, kvm_migrate_destination="h1")
+    assert ("h2 -> h1" in back.output, "does not have the subnet" in " ".join(back.output.split())) == (True, False)
     moved = Vm(lab, run_module, "h2", VM)
     message = moved.expect_error(state="running", wait_for="ssh")
     assert f"outside network '{NETWORK}' (172.28.102.0/24), so 'wait_for: ssh' cannot succeed; restart it" in message

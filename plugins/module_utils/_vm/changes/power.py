@@ -146,7 +146,8 @@ class Shutdown(PowerTransition):
             if not self.force:
                 raise WaitTimeoutError(
                     f"VM '{self.vm}' did not shut down within {self.timeout} s; the guest may not support ACPI. "
-                    "Increase 'timeout', or set 'force: true' to power it off."
+                    "Increase 'timeout', or set 'force: true' to power it off (kvm_shutdown_timeout and "
+                    "kvm_force_shutdown for the playbook power)."
                 ) from error
             power_off(domain)
         except libvirt.libvirtError:

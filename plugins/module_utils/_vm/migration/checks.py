@@ -12,6 +12,7 @@ from __future__ import annotations
 import os
 import socket
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlsplit
@@ -92,10 +93,20 @@ def subnet_warnings(candidate: Candidate) -> Iterator[str]:
     if candidate.is_live:
         here, there = (host_networks(host.connection) for host in (candidate.host, candidate.peer))
         for name, subnets in here.lost_subnets(candidate.xml, there).items():
+            # A guest that returns to its host still has its address from there.
+            if _has_lease(candidate.peer, name, candidate.xml) and not _has_lease(candidate.host, name, candidate.xml):
+                continue
             yield (
                 f"network '{name}' does not have the subnet {subnets} on {candidate.spec.host}, so the guest will be "
                 "unreachable at its address; restart the VM after the migration, or renew its DHCP lease."
             )
+
+
+def _has_lease(host: Hypervisor, network: str, live: Any) -> bool:
+    macs = live.xpath("devices/interface[source/@network=$name]/mac/@address", name=network)
+    with suppress(libvirt.libvirtError):
+        return any(host.connection.networkLookupByName(network).DHCPLeases(str(mac)) for mac in macs)
+    return False
 
 
 def is_same_host(host: Hypervisor, peer: Hypervisor) -> bool:

@@ -102,10 +102,10 @@ def plan_backups(cluster: Cluster) -> Plan[BackupPart]:
         if settings["backup_policy"]
         else [vm["name"] for host in vms for vm in vms[host] if (host, vm["name"]) not in covered]
     )
-    notes = [f"No policy selects {', '.join(others)}."] if others and state == "present" else []
+    without = [("no backup", f"no policy selects {', '.join(others)}")] if others and state == "present" else []
     steps = [Step("playbooks/tasks/backup/backups.yml", (name for name, part in parts.items() if part["tasks"]))]
-    notes += [f"{text}. Only one of these copies continues its backups; remove the other." for text in copies]
-    return Plan(steps, parts, [*notes, *silence_notes(cluster)])
+    notes = [f"{text}. Only one of these copies continues its backups; remove the other." for text in copies]
+    return Plan(steps, parts, [*notes, *silence_notes(cluster)], vms=without)
 
 
 def check_words(selector: Selector, policies: Sequence[Policy]) -> None:

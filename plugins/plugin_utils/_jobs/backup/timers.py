@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -49,7 +50,27 @@ def plan_timers(cluster: Cluster) -> Plan:
     for policies in {id(host.settings["policies"]): host.facts["policies"] for host in cluster.hosts.values()}.values():
         check_words(selector, policies)
         notes.update(_notes(selector, policies))
-    return Plan([Step("roles/backup/tasks/timers.yml", changed_hosts(cluster, _MODULE))], parts, sorted(notes))
+    changed = changed_hosts(cluster, _MODULE)
+    plan = Plan([Step("roles/backup/tasks/timers.yml", changed)], parts, sorted(notes))
+    plan.vms = [("backups", text) for text in _schedules(cluster)] if changed else []
+    return plan
+
+
+def _time(schedule: str) -> str:
+    return f"at {schedule}" if ":" in schedule else f"({schedule or 'on demand'})"
+
+
+def _schedules(cluster: Cluster) -> list[str]:
+    """Return each policy for the summary, with the number of its VMs."""
+    counts: dict[tuple[str, str], int] = {}
+    for host in cluster.hosts.values():
+        policies = host.facts["policies"]
+        selected = Counter(policy["name"] for vm in host.vms for policy in policies_of(policies, host.name, vm))
+        for policy in policies:
+            key = (policy["name"], _time(policy["schedule"]))
+            counts[key] = counts.get(key, 0) + selected[policy["name"]]
+    texts = [f"{name} {time} for {count} VM{'s' * (count != 1)}" for (name, time), count in counts.items()]
+    return texts or ["remove the policies and their timers"]
 
 
 def _notes(selector: Selector, policies: Sequence[Policy]) -> Iterator[str]:

@@ -5,6 +5,9 @@
 
 from __future__ import annotations
 
+import re
+from datetime import datetime, timedelta
+
 from ansible_collections.kvmops.datacenter.plugins.plugin_utils._engine.summary import Change, changes_in, summary
 
 
@@ -64,3 +67,28 @@ def test_summary_is_short():
     assert summary([], True) == ["No changes."]
     lines = summary([Change(f"vm{number}", "", "start") for number in range(5000)], True)
     assert (len(lines), lines[0][:11], lines[-1]) == (102, "Check mode.", "and 4900 more (see --diff)")
+
+
+def test_deletion_names_the_trash_even_after_many_disks():
+    disks = [{**line, "trash": "p"} for line in plan(*(("db", f"delete volume {n}") for n in range(20)))]
+    result = {"plan": [*disks, *plan(("db", "undefine VM"), ("tmp", "delete volume t (cannot be undone: no room)"))]}
+    tmp, db = sorted(summary(changes_in("kvm_fleet", {"trash_days": 7}, result, "h1"), False), reverse=True)
+    end = datetime.fromisoformat(re.search(r"until (.*) \(to undo, run the playbook undelete\)$", db)[1])
+    assert (end - datetime.now() + timedelta(hours=12)).days == 7
+    assert "trash" not in tmp
+
+
+def test_backups_restores_and_services():
+    saved = {"plan": plan(("db", "back up disk root")), "vms": [{"name": "db", "backup": {"id": "20270101T000000Z"}}]}
+    files = {"plan": [{"summary": f"write file {n}", "when": "now"} for n in range(40)]}
+    changes = [
+        *changes_in("kvm_backup", {}, saved, "h1"),
+        *changes_in("kvm_backup", {"state": "restored"}, {"plan": plan(("web", "restore disk root"))}, "h2"),
+        *changes_in("_monitoring", {"state": "present"}, files, "h1"),
+        *changes_in("_access", {"state": "updated"}, {"plan": []}, "h1"),
+    ]
+    assert summary(changes, False) == [
+        "db: back up disk root; backup 20270101T000000Z",
+        "web: restore disk root; on h2",
+        "monitoring on h1: set up",
+    ]
