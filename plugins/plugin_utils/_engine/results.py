@@ -14,7 +14,10 @@ from .plan import Report
 
 def failure(error: KvmError) -> dict[str, Any]:
     """Return the result for an error, without a traceback."""
-    return {"failed": True, "changed": False, "msg": error.lines if isinstance(error, Report) else str(error)}
+    if isinstance(error, Report):
+        # As for the module debug, the default callback then gives each line its own.
+        return {"failed": True, "changed": False, "msg": error.lines, "_ansible_verbose_always": True}
+    return {"failed": True, "changed": False, "msg": str(error)}
 
 
 def with_variables(action: Any, result: dict[str, Any], variables: Mapping[str, Any]) -> dict[str, Any]:

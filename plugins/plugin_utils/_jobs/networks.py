@@ -135,7 +135,7 @@ def plan_problems(cluster: Cluster) -> Plan:
     return Plan(
         [
             Step(
-                "playbooks/tasks/steps/fail.yml",
+                "playbooks/tasks/steps/fail_with_table.yml",
                 failed,
                 messages={failed[0]: lines},
                 message=f"See the table of {failed[0]}.",
