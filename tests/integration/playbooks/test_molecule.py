@@ -89,10 +89,10 @@ def test_instances_of_a_lost_run(lab, run_module, name_prefix):
     bare = {"memory": "32MiB", "nics": [], "wait_for": "none", "host": "h1"}
     instances = [
         {"name": f"{PREFIX}a", "disks": [{"size": "1MiB"}], **bare},
-        {"name": f"{PREFIX}b", "disks": [{"volume": f"{PREFIX}data.raw"}], **bare},
+        {"name": f"{PREFIX}b", "disks": [{"pool": "default", "volume": f"{PREFIX}data.raw"}], **bare},
     ]
     request = {"kvm_molecule_instances": instances, "kvm_molecule_public_key": KEY, "kvm_molecule_scenario": "ci:/x"}
-    assert play("molecule_create", request).code == 0
+    assert play("molecule_create", request).failures() == []
     assert set(play("molecule_create", request).changed.values()) == {0}
     old = {"molecule_created": "2020-01-01T00:00:00+00:00"}
     own, borrower = names(lab)
