@@ -2,7 +2,7 @@
 # Creates the VMs of a Molecule scenario. See docs/molecule.md.
 # In Molecule, it runs itself again, with the inventory of the hosts.
 - name: Create the instances of Molecule
-  hosts: "{{ 'localhost' if __kvm_in_molecule else 'kvm_hosts' }}"
+  hosts: "{{ 'localhost,all' if __kvm_in_molecule else 'kvm_hosts' }}"
   gather_facts: false
   vars_files: [vars/roles.json, vars/derived.yml]
   vars:
@@ -17,3 +17,4 @@
 
     - name: Include the tasks for the scenario, or those for the hosts
       ansible.builtin.include_tasks: tasks/molecule/{{ 'scenario' if __kvm_in_molecule else 'create' }}.yml
+      tags: [always]

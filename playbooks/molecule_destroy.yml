@@ -2,7 +2,7 @@
 # Deletes the VMs of a Molecule scenario, or lists and deletes those that runs have left. See docs/molecule.md.
 # In Molecule, it runs itself again, with the inventory of the hosts.
 - name: Delete the instances of Molecule
-  hosts: "{{ 'localhost' if __kvm_in_molecule else 'kvm_hosts' }}"
+  hosts: "{{ 'localhost,all' if __kvm_in_molecule else 'kvm_hosts' }}"
   gather_facts: false
   vars:
     __kvm_summary: true
@@ -16,3 +16,4 @@
 
     - name: Include the tasks for the scenario, or those for the hosts
       ansible.builtin.include_tasks: tasks/molecule/{{ 'scenario' if __kvm_in_molecule else 'destroy' }}.yml
+      tags: [always]

@@ -71,13 +71,13 @@ def new_parser() -> argparse.ArgumentParser:
 
 
 def _as_yaml(value: Any) -> str:
-    """Ansible never takes a text with this tag for a template."""
+    """Ansible never takes a text with the tag for a template. With it, ansible-core 2.21 reads "24.10" as a number."""
     if isinstance(value, list):
         return f"[{', '.join(map(_as_yaml, value))}]"
     if not isinstance(value, str):
         return json.dumps(value)
     escaped = "".join(char if char.isprintable() and char not in '"\\' else f"\\U{ord(char):08x}" for char in value)
-    return f'!unsafe "{escaped}"'
+    return f'!unsafe "{escaped}"' if re.search("[{#]", value) else f'"{escaped}"'
 
 
 def _assignment(variable: str, value: Any) -> str:

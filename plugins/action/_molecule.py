@@ -16,11 +16,13 @@ from ..plugin_utils._jobs.molecule.scenario import Scenario
 
 class ActionModule(ActionBase):
     _requires_connection = False
-    _supports_check_mode = False
 
     def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
         """Create or destroy the instances, and return the `lines` for the user."""
         super().run(tmp, task_vars)
+        if self._task.check_mode:
+            # Molecule would take a skipped task for a success, and forget the instances.
+            return {"failed": True, "msg": "The instances cannot be created or destroyed with --check; remove it."}
         scenario = Scenario()
         try:
             if self._task.args["phase"] == "create":

@@ -106,7 +106,8 @@ class CallbackModule(CallbackBase):
             return
         for each in failed or [values]:
             # An error of a task for all hosts is none of the host on which it has run.
-            self._show_error("" if task.run_once else host, each.get("msg") or f"'{task.get_name()}' has failed.")
+            message = _lines(each.get("msg") or f"'{task.get_name()}' has failed.")
+            self._show_error("" if task.run_once else host, [*message, *each.get("stderr_lines", ())])
             if each.get("exception") and self._display.verbosity >= 3:
                 self._show_error(host, each["exception"])
 

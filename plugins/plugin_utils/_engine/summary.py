@@ -33,9 +33,8 @@ _OF_HOSTS = ("", _KINDS["kvm_host_trust"])
 # Their plans name files and units, which only the diff shows.
 _SERVICES = {"_access": "access control", "_monitoring": "monitoring", "_web_console": "web console"}
 _SERVICE_CHANGES = {"absent": "remove", "updated": "update the rights"}
-_TRASH = "keep the deleted data in the trash"
 # The beginnings of what a line always has.
-_OUTCOMES = ("on ", "failed", "backup ", _TRASH)
+_OUTCOMES = ("on ", "failed", "backup ", "keep ")
 _FOR_VMS = (
     "_balloon",
     "_recover",
@@ -101,12 +100,20 @@ def _backups(arguments: Mapping[str, Any], result: Mapping[str, Any], host: str)
 
 def _trash(module: str, arguments: Mapping[str, Any], result: Mapping[str, Any], host: str) -> Iterator[Change]:
     """Yield until when the deleted data of each object can be restored, and how."""
-    plan = result.get("plan") or ()
-    undefined = {entry.get("name") for entry in plan if entry["summary"] == "undefine VM"}
+    plan, undefined = result.get("plan") or (), _undefined(result)
     for name in dict.fromkeys(entry["name"] for entry in plan if "trash" in entry and "name" in entry):
         end = datetime.now() + timedelta(days=int(arguments.get("trash_days") or TRASH_DAYS))
         cure = "run the playbook undelete" if name in undefined else "use kvm_trash"
-        yield Change(*_subject(module, name, host), f"{_TRASH} until {end:%Y-%m-%d %H:%M} (to undo, {cure})", True)
+        text = f"keep the deleted data in the trash until {end:%Y-%m-%d %H:%M} (to undo, {cure})"
+        yield Change(*_subject(module, name, host), text, True)
+    for vm in arguments.get("vms") or () if module == "kvm_fleet" else ():
+        removes = vm.get("remove_disks", (arguments.get("defaults") or {}).get("remove_disks"))
+        if vm["name"] in undefined and not removes:
+            yield Change(vm["name"], "", "keep its disks (the playbook undelete lists the VMs that can return)", True)
+
+
+def _undefined(result: Mapping[str, Any]) -> set[str]:
+    return {entry.get("name") for entry in result.get("plan") or () if entry["summary"] == "undefine VM"}
 
 
 def _subject(module: str, name: str, host: str) -> tuple[str, str]:
@@ -117,7 +124,7 @@ def _subject(module: str, name: str, host: str) -> tuple[str, str]:
 def _status_of_vms(result: Mapping[str, Any], host: str) -> Iterator[Change]:
     """Yield the addresses of changed VMs, and the changes that wait for a restart."""
     status = result.get("status") or {}
-    for name in sorted({entry["name"] for entry in result.get("plan", ())} & status.keys()):
+    for name in sorted({entry["name"] for entry in result.get("plan", ())} & status.keys() - _undefined(result)):
         if status[name].get("ip"):
             yield Change(name, "", f"on {host} at {status[name]['ip']}")
     # With turns to come, the VM may still be restarted.

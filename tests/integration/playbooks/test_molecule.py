@@ -23,6 +23,8 @@ from tools.pages import commands
 _, ON_A_CLUSTER, LIST, DELETE_OLD = commands("molecule.md")
 PREFIX = "t-molecule-"
 TINY = {"name": f"{PREFIX}client", "template": TEMPLATE, "memory": "128MiB", "groups": ["others"]}
+# Molecule passes these arguments to all playbooks.
+CREATE = "converge -- --tags other --limit others"
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI"
 
 
@@ -69,8 +71,9 @@ def test_two_scenarios_at_once_and_a_dead_host(lab, molecule, tmp_path):
     inventory["kvm_hosts"]["hosts"]["h3"]["ansible_port"] = 1
     (tmp_path / "hosts.yml").write_text(yaml.safe_dump(inventory))
     first, second = (write_role(tmp_path / name, TINY) for name in ("first", "second"))
+    assert "no host of kvm_hosts" in molecule(first, "create", 2, first / "molecule/default/molecule.yml")
     with ThreadPoolExecutor() as executor:
-        outputs = list(executor.map(lambda role: molecule(role, "create", 0, tmp_path / "hosts.yml"), (first, second)))
+        outputs = list(executor.map(lambda role: molecule(role, CREATE, 0, tmp_path / "hosts.yml"), (first, second)))
     assert "h3: it is unreachable" in outputs[0]
     vms = [re.search(rf"{PREFIX}client-\w+", output)[0] for output in outputs]
     assert names(lab) == sorted(vms)
@@ -81,28 +84,31 @@ def test_two_scenarios_at_once_and_a_dead_host(lab, molecule, tmp_path):
     assert "Not read: h3" in molecule(first, "destroy")
     assert (names(lab), len(files(lab))) == (vms[1:], 2)
     molecule(second, "verify")
+    inventory["kvm_hosts"]["hosts"]["h1"].update(ansible_port=1)
+    (tmp_path / "hosts.yml").write_text(yaml.safe_dump(inventory))
+    assert "h1 did not answer, and still has instances" in molecule(second, "destroy", 2)
 
 
 def test_instances_of_a_lost_run(lab, run_module, name_prefix):
-    """One has a disk of somebody else. Another VM has taken over the labels of an instance, but not its fleet."""
-    assert_success(run_module("h1", "kvm_volume", pool="default", name=f"{PREFIX}data.raw", capacity="1MiB"))
+    """One gets a disk of somebody else, and one a new name. Another VM has their labels, but not their fleet."""
     bare = {"memory": "32MiB", "nics": [], "wait_for": "none", "host": "h1"}
-    instances = [
-        {"name": f"{PREFIX}a", "disks": [{"size": "1MiB"}], **bare},
-        {"name": f"{PREFIX}b", "disks": [{"pool": "default", "volume": f"{PREFIX}data.raw"}], **bare},
-    ]
+    instances = [{"name": f"{PREFIX}{name}", "disks": [{"size": "1MiB"}], **bare} for name in "abc"]
     request = {"kvm_molecule_instances": instances, "kvm_molecule_public_key": KEY, "kvm_molecule_scenario": "ci:/x"}
     assert play("molecule_create", request).failures() == []
     assert set(play("molecule_create", request).changed.values()) == {0}
     old = {"molecule_created": "2020-01-01T00:00:00+00:00"}
-    own, borrower = names(lab)
+    own, borrower, third = names(lab)
     assert_success(run_module("h1", "kvm_vm", name=f"{PREFIX}copy", disks=[], metadata=old, tags=["molecule"]))
 
     assert re.search(rf"{own} +h1 +{own[-10:]} +\d+ min +ci:/x", run_command(LIST, {}).output)
     assert set(run_command(DELETE_OLD, {}).changed.values()) == {0}
-    for name in (own, borrower):
+    for name in (own, borrower, third):
         assert_success(run_module("h1", "kvm_vm", name=name, metadata=old))
+    data = f"/var/lib/libvirt/images/{borrower}-results.raw"
+    script = f"truncate -s 1M {data}; virsh attach-disk {borrower} {data} vdx --config; virsh destroy {third}"
+    lab.exec("h1", "sh", "-ec", f"{script}; virsh domrename {third} {PREFIX}kept")
     run = run_command(DELETE_OLD, {})
-    assert f"{borrower}: all its disks are kept" in run.output
-    assert (names(lab), files(lab)) == ([f"{PREFIX}copy"], [])
-    assert f"{PREFIX}data.raw" in lab.libvirt("h1").storagePoolLookupByName("default").listVolumes()
+    assert f"{PREFIX}kept on h1 is kept, because it was renamed" in run.output
+    assert names(lab) == [f"{PREFIX}copy", f"{PREFIX}kept"]
+    assert data in files(lab)
+    assert [file for file in files(lab) if own in file] == []

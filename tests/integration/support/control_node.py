@@ -52,7 +52,7 @@ def configured(options: Collection[str], tmp_path_factory: pytest.TempPathFactor
 def install(directory: Path) -> Path:
     """Build the collection, and install the archive in a directory, which is returned."""
     galaxy = {"cwd": directory, "env": {**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(directory)}, "input": b""}
-    subprocess.run(["ansible-galaxy", "collection", "build", ROOT], check=True, stdout=subprocess.PIPE, **galaxy)
+    subprocess.run(["ansible-galaxy", "collection", "build", ROOT], check=True, capture_output=True, **galaxy)
     (archive,) = directory.glob("*.tar.gz")
-    subprocess.run(["ansible-galaxy", "collection", "install", archive], check=True, stdout=subprocess.PIPE, **galaxy)
+    subprocess.run(["ansible-galaxy", "collection", "install", archive], check=True, capture_output=True, **galaxy)
     return directory

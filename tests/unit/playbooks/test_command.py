@@ -45,6 +45,7 @@ def test_options_become_variables():
         "ansible-playbook kvmops.datacenter.snapshot -i hosts --check -e kvm_snapshot_vms=a,b "
         "-e kvm_snapshot_state=absent -e '{kvm_snapshot_keep: 0}' -e '{kvm_snapshot_memory: false}'"
     )
+    assert words("templates", "--only-templates", "24.10")[-1] == '{kvm_only_templates: ["24.10"]}'
     assert words("list") == ["ansible-playbook", "kvmops.datacenter.list"]
 
 

@@ -45,6 +45,7 @@ def test_comment_of_the_key_does_not_change_the_run():
         ([{"name": "a b"}], "no host name"),
         ([{"name": "a", "image": "debian"}], "image"),
         ([{"name": "a", "renamed_from": "db01"}], "'renamed_from' is not for"),
+        ([{"name": "a", "disks": [{"path": "/data.raw"}]}], "is an existing image"),
         ([{"name": "a", "metadata": "a=b"}], "'metadata' is text"),
     ],
 )

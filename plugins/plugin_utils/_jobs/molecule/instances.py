@@ -16,6 +16,7 @@ from datetime import datetime, timezone
 from typing import Any
 
 import yaml
+from ansible import constants
 
 from ....module_utils._core.errors import ValidationError
 from ....module_utils._core.facts import Facts
@@ -67,6 +68,9 @@ def _problems(instance: Facts) -> Iterator[str]:
     for option in _REFUSED:
         if option in instance:
             yield f"Instance '{name}': '{option}' is not for a VM that only lives for a test; remove it."
+    for disk in instance.get("disks") or ():
+        if isinstance(disk, Mapping) and (disk.get("volume") or disk.get("path")) and not disk.get("readonly"):
+            yield f"Instance '{name}': a disk is an existing image, which a test would change; set 'readonly: true'."
     for option in ("cloud_init", "metadata"):
         if not isinstance(instance.get(option) or {}, Mapping):
             yield f"Instance '{name}': '{option}' is text; write it as a dictionary."
@@ -125,10 +129,10 @@ def _jump(name: str, variables: Facts) -> str:
     def value(*names: str) -> str:
         return next((str(variables[name]) for name in names if variables.get(name)), "")
 
-    address, user = value("ansible_ssh_host", "ansible_host") or name, value("ansible_ssh_user", "ansible_user")
-    port = value("ansible_ssh_port", "ansible_port")
-    target = from_template("qemu+ssh://{user}@{host}/system", address, address, user)
-    target = target.with_key(value("ansible_ssh_private_key_file", "ansible_private_key_file"))
+    address, port = value("ansible_ssh_host", "ansible_host") or name, value("ansible_ssh_port", "ansible_port")
+    user = value("ansible_ssh_user", "ansible_user") or constants.DEFAULT_REMOTE_USER or ""
+    key = value("ansible_ssh_private_key_file", "ansible_private_key_file") or constants.DEFAULT_PRIVATE_KEY_FILE
+    target = from_template("qemu+ssh://{user}@{host}/system", address, address, user).with_key(key)
     extra = [*shlex.split(value("ansible_ssh_common_args")), *shlex.split(value("ansible_ssh_extra_args"))]
     return jump_arguments(target, [*extra, *(["-p", port] if port else [])]) or ""
 

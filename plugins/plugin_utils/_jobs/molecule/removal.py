@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta, timezone
 from pathlib import PurePosixPath
@@ -43,31 +44,50 @@ def _selected(vms: Sequence[Facts], settings: Facts) -> list[Facts]:
     return [vm for vm in vms if _run_of(vm) and run in (None, "", _run_of(vm)) and _age(vm) >= least]
 
 
+def _has_its_name(vm: Facts) -> bool:
+    """Whoever renames an instance may want to keep it."""
+    return bool(vm["name"].endswith(f"-{_run_of(vm)}"))
+
+
 def read(host: Reader) -> dict[str, Any]:
     """Read the VMs of a host, and the disks of those to delete."""
     facts = read_state(host, "images", "snapshots")
-    names = [vm["name"] for vm in _selected(facts["state"]["vms"], host.settings)]
+    names = [vm["name"] for vm in _selected(facts["state"]["vms"], host.settings) if _has_its_name(vm)]
     vms = host.require("kvm_vm_info", names=names, addresses=False)["vms"] if names else []
-    return {**facts, "foreign": {vm["name"]: _foreign_disks(vm) for vm in vms}}
+    return {**facts, "kept": {vm["name"]: _kept_disks(vm) for vm in vms}}
 
 
-def _foreign_disks(vm: Facts) -> list[str]:
-    """Return the images that a VM writes to, and that were not created for it. Those have the ID of its run."""
-    written = [disk for disk in vm.get("disks", ()) if not disk.get("readonly")]
-    images = [disk.get("volume") or disk.get("path") for disk in written]
-    return [image for image in images if image and _run_of(vm) not in PurePosixPath(image).name]
+def _kept_disks(vm: Facts) -> list[str]:
+    """Return all images that a VM writes to, if one of them does not have the name that kvm_vm gives it."""
+    images, are_own = [], True
+    for disk in vm.get("disks", ()):
+        image = disk.get("volume") or disk.get("path")
+        if image and not disk.get("readonly"):
+            images.append(image)
+            own = rf"{re.escape(vm['name'])}-({re.escape(disk['name'])}|\w+\.snap\d+)\.(qcow2|raw)"
+            are_own = are_own and bool(re.fullmatch(own, PurePosixPath(image).name))
+    return [] if are_own else images
 
 
 def _part(cluster: Cluster, host: Host) -> dict[str, Any]:
     """Return the options of kvm_fleet."""
-    foreign = host.facts["foreign"]
-    vms = [vm for vm in host.vms if vm["name"] in foreign]
+    kept = host.facts["kept"]
+    vms = [vm for vm in host.vms if vm["name"] in kept]
     return {
-        "vms": [{"name": vm["name"], "uuid": vm["uuid"], "remove_disks": not foreign[vm["name"]]} for vm in vms],
+        "vms": [{"name": vm["name"], "uuid": vm["uuid"], "remove_disks": not kept[vm["name"]]} for vm in vms],
         # A foreign disk can be below the overlay of a snapshot.
         "trash_days": host.settings["trash_days"] if any(vm["snapshots"] for vm in vms) else 0,
         "other_hosts": cluster.other_images(host.name),
     }
+
+
+def _exceptions(host: Host) -> Iterator[str]:
+    for vm in _selected(host.vms, host.settings):
+        if not _has_its_name(vm):
+            yield f"{printable(vm['name'])} on {host.name} is kept, because it was renamed; delete it with kvm_vm."
+    for name, images in host.facts["kept"].items():
+        if images:
+            yield f"{name} on {host.name}: not all of its disks were created for it, so it leaves {', '.join(images)}."
 
 
 def _table(cluster: Cluster) -> list[str]:
@@ -90,11 +110,10 @@ def plan_removal(cluster: Cluster) -> Plan:
     notes = [f"Not read: {', '.join(cluster.dead)}. Instances on these hosts stay."] if cluster.dead else []
     if not cluster.settings["molecule_run"] and not cluster.settings["molecule_older_than"]:
         return Plan(notes=[*_table(cluster), *notes])
-    parts = {name: _part(cluster, host) for name, host in cluster.hosts.items() if host.facts["foreign"]}
-    for host in cluster.hosts.values():
-        for name, images in host.facts["foreign"].items():
-            if images:
-                notes.append(f"{name}: all its disks are kept, because {', '.join(images)} was not created for it.")
+    parts = {name: _part(cluster, host) for name, host in cluster.hosts.items() if host.facts["kept"]}
+    notes += [note for host in cluster.hosts.values() for note in _exceptions(host)]
+    if not parts and not notes:
+        notes.append(f"No instance on {', '.join(cluster.hosts)} has this run or age.")
     return Plan([Step("playbooks/tasks/molecule/delete.yml", parts)], parts, notes)
 
 

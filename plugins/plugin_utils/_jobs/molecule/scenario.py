@@ -35,13 +35,19 @@ _FORMAT = 1
 _LOCAL = ROOT / "playbooks" / "files" / "molecule" / "local.yml"
 # Each instance has a new host key.
 _SSH = ["-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "IdentitiesOnly=yes"]
+# Guests of different hosts can have the same address.
+_SSH += ["-o", "ControlPath=none"]
 _WAIT = "sudo -n cloud-init status --wait || cloud-init status --wait; true"
 # The exit codes of ansible-playbook if no task has failed, without and with unreachable hosts.
 _COMPLETE = (0, 4)
 
 
+class _NoHostError(KvmError):
+    """The playbook has reached no host."""
+
+
 class Scenario:
-    """The scenario that the environment names. Molecule keeps its temporary directory until `destroy` has succeeded."""
+    """The scenario that the environment names. Its run is recorded in the temporary directory of Molecule."""
 
     def __init__(self) -> None:
         self._temporary = Path(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"])
@@ -57,13 +63,20 @@ class Scenario:
         """Create the platforms that are among the `hosts` of Molecule, and return whether anything has changed."""
         platforms = yaml.safe_load(Path(os.environ["MOLECULE_FILE"]).read_bytes()).get("platforms") or []
         instances = read_instances([entry for entry in platforms if str(entry["name"]) in hosts])
-        run = self._read_run() or self._begin_run()
+        earlier = self._read_run()
+        run = earlier or self._begin_run()
         variables = {
             "kvm_molecule_instances": yaml.safe_dump(instances),
             "kvm_molecule_public_key": run["key"],
             "kvm_molecule_scenario": f"{getpass.getuser()}@{socket.gethostname()}:{run['scenario']}",
         }
-        result = self._play("molecule_create", run, variables)
+        try:
+            result = self._play("molecule_create", run, variables)
+        except _NoHostError:
+            # Nothing was created, and the next attempt may have another inventory.
+            if not earlier:
+                shutil.rmtree(self._directory)
+            raise
         found = result["data"].get("kvm_molecule", {})
         logins = [self._login(instance, found.get(str(instance["name"]), {})) for instance in instances]
         self._instance_config.write_text(json.dumps(logins), encoding="utf-8")
@@ -79,6 +92,13 @@ class Scenario:
         if run is None:
             return False
         result = self._play("molecule_destroy", run, {"kvm_molecule_run": run_id(run["key"])})
+        logins = json.loads(self._instance_config.read_bytes()) if self._instance_config.exists() else []
+        for host in (login["host"] for login in logins):
+            if result["hosts"].get(host, {}).get("unreachable"):
+                raise KvmError(
+                    f"{host} did not answer, and still has instances; run `molecule destroy` again when it does. To "
+                    "go on without that, run `molecule reset`, and later the playbook molecule_destroy."
+                )
         self._inventory.unlink(missing_ok=True)
         self._instance_config.unlink(missing_ok=True)
         shutil.rmtree(self._directory)
@@ -124,10 +144,11 @@ class Scenario:
     def _play(self, playbook: str, run: Facts, variables: dict[str, str]) -> Facts:
         """Run a playbook on the hosts, and return the document of the callback `summary`. Dead hosts are no error."""
         file = Path(new_directory(), "variables.yml")
-        lines = [f"{name}: !unsafe {json.dumps(value, ensure_ascii=False)}\n" for name, value in variables.items()]
-        file.write_text("".join(lines), encoding="utf-8")
+        # With the tag on a text itself, ansible-core 2.21 would read an ID of digits as a number.
+        file.write_text(f"!unsafe {json.dumps(variables, ensure_ascii=False)}", encoding="utf-8")
         command = ["ansible-playbook", f"kvmops.datacenter.{playbook}", "-i", run["inventory"], "-e", f"@{file}"]
-        command += ["--limit", run["limit"]] if run["limit"] else []
+        limit = run["limit"] or os.environ.get("KVMOPS_LIMIT")
+        command += ["--limit", limit] if limit else []
         environment = {**os.environ, "ANSIBLE_STDOUT_CALLBACK": "kvmops.datacenter.summary", "KVMOPS_JSON": "true"}
         environment.update(MOLECULE_FILE="", ANSIBLE_FORCE_COLOR="false", ANSIBLE_VERBOSITY="0")
         process = subprocess.run(command, env=environment, input="", capture_output=True, text=True, check=False)
@@ -135,14 +156,17 @@ class Scenario:
             # Other callbacks can print their lines before and after it.
             result: Facts = json.JSONDecoder().raw_decode(process.stdout[f"\n{process.stdout}".index("\n{\n") :])[0]
         except ValueError:
-            raise Report([f"{shlex.join(command[:4])} has failed:", *process.stderr.splitlines()]) from None
+            # A playbook that was killed may have created VMs.
+            kind = _NoHostError if process.returncode == 1 else KvmError
+            raise kind(f"{shlex.join(command[:4])} has failed: {process.stderr.strip()}") from None
         errors = [": ".join(filter(None, (error["host"], error["message"]))) for error in result["errors"]]
         counts = result["hosts"].values()
         if process.returncode not in _COMPLETE or any(host["failures"] for host in counts):
-            raise Report(errors or process.stderr.splitlines())
+            raise KvmError("\n".join(errors) or process.stderr.strip())
         if all(host["unreachable"] for host in counts):
-            raise Report([f"{run['inventory']}: no host of the group kvm_hosts has answered.", *errors])
-        warnings = [line.removeprefix("[WARNING]: ") for line in process.stderr.splitlines() if "[WARNING]" in line]
+            raise _NoHostError("\n".join([f"{run['inventory']}: no host of kvm_hosts has answered.", *errors]))
+        # ansible-core 2.18 wraps them.
+        warnings = [" ".join(text.split()) for text in process.stderr.split("[WARNING]: ")[1:]]
         self.lines += result["messages"]
         self.warnings += [*errors, *warnings]
         return result

@@ -76,6 +76,10 @@ def test_deletion_names_the_trash_even_after_many_disks():
     end = datetime.fromisoformat(re.search(r"until (.*) \(to undo, run the playbook undelete\)$", db)[1])
     assert (end - datetime.now() + timedelta(hours=12)).days == 7
     assert "trash" not in tmp
+    (kept,) = summary(
+        changes_in("kvm_fleet", {"vms": [{"name": "a"}]}, {"plan": plan(("a", "undefine VM"))}, "h1"), False
+    )
+    assert kept.startswith("a: undefine VM; keep its disks")
 
 
 def test_backups_restores_and_services():

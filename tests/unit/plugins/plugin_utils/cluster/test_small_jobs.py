@@ -53,7 +53,7 @@ def test_command_only_runs_in_running_guests():
 
 
 @pytest.mark.parametrize(
-    ("select", "message"), [(None, "Set kvm_select"), ("db", "start db with"), ("lost", "recover starts them")]
+    ("select", "message"), [(None, "Set kvm_select"), ("db", "start db with"), ("lost", "kvm_recover_host=h3")]
 )
 def test_command_needs_a_running_guest(select, message):
     with pytest.raises(ValidationError, match=message):
