@@ -21,8 +21,9 @@ options:
       - V(place) - Choose a host for each VM without O(vms[].host). Either all are placed, or none.
       - V(evacuate) - Choose other hosts for the VMs of the hosts in O(evacuate).
       - V(rebalance) - Plan the migrations that repair rules, relieve overloaded hosts, and follow the policy.
-      - V(check_rules) - Fail if a hard rule is broken.
-      - V(check_reserve) - Fail if VMs with O(vms[].ha) would have no room after the loss of any one host.
+      - V(check_rules) - Fail if a hard rule or O(vms[].pinned_to) is broken, and warn about overloaded hosts.
+      - V(check_reserve) - Fail if VMs with O(vms[].ha) would have no room after the loss of any one host, in addition
+        to those that are unreachable.
     type: str
     choices: [place, evacuate, rebalance, check_rules, check_reserve]
     default: place
@@ -381,7 +382,8 @@ options:
         default: true
       ha_reservation:
         description:
-          - Warn if the result fails V(check_reserve), and keep enough hosts on for it.
+          - Warn if the result fails V(check_reserve). Keep enough hosts on for it, and do not give it up for an
+            even load.
         type: bool
         default: false
   affinity:

@@ -36,8 +36,7 @@ def _lack(what: str, need: int, free: int) -> str:
 
 
 def _migrates(vm: Vm, host: Host) -> bool:
-    """After the loss of its host, a VM is started again, and not migrated."""
-    return vm.origin is not None and vm.origin is not host and vm.origin.state != "unreachable"
+    return vm.origin is not None and vm.origin is not host and not vm.is_lost
 
 
 def maintenance(_vm: Vm, host: Host, _policy: Limits) -> str:
@@ -52,6 +51,9 @@ def migration(vm: Vm, host: Host, _policy: Limits) -> str:
 def pinning(vm: Vm, host: Host, _policy: Limits) -> str:
     if vm.pins and host.name not in vm.pins:
         return vm.entry.get("pinning") or f"the VM is pinned to {', '.join(sorted(vm.pins))}"
+    for name in sorted(vm.disks) if vm.is_lost else ():
+        if host.pools and name in host.pools and not host.pools[name].shared:
+            return f"pool {name} is not shared, so the disk of the VM is lost with its host"
     return "the VM is not migratable" if _migrates(vm, host) and vm.entry.get("migratable") is False else ""
 
 
@@ -157,7 +159,8 @@ def numa(vm: Vm, host: Host, _policy: Limits) -> str:
 
 
 def load(vm: Vm, host: Host, policy: Limits) -> str:
-    if vm.cpu and 100 * (host.cpu_used + vm.cpu) > policy.high_utilization * host.cpus * CPU:
+    """A high load does not stop a restart."""
+    if vm.cpu and not vm.is_lost and 100 * (host.cpu_used + vm.cpu) > policy.high_utilization * host.cpus * CPU:
         percent = 100 * (host.cpu_used + vm.cpu) / (host.cpus * CPU)
         return f"its CPU load would be {round(percent, 1):g} %, and the limit is {policy.high_utilization} %"
     return ""

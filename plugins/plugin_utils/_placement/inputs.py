@@ -14,7 +14,7 @@ from typing import Any
 from ...module_utils._core.errors import ValidationError
 from ...module_utils._core.names import check_unique
 from ...module_utils._core.units import parse_size
-from .model import CPU, UP, Entry, Host, Pool, Vm
+from .model import CPU, UNREACHABLE, UP, Entry, Host, Pool, Vm
 from .policy import Policy
 
 
@@ -131,5 +131,6 @@ def _vm(entry: Entry, hosts: dict[str, Host]) -> Vm:
         entry.get("refusals") or {},
     )
     vm.group = (vm,)
+    vm.is_lost = vm.origin is not None and vm.origin.state == UNREACHABLE
     vm.put(vm.origin)
     return vm

@@ -115,6 +115,8 @@ class Vm:
     # The VMs that hard rules keep together with it, and itself.
     group: Sequence[Vm] = ()
     host: Host | None = None
+    # Its host is dead, so it is started again elsewhere, and not migrated.
+    is_lost: bool = False
 
     def needs(self, host: Host) -> list[tuple[str, Pool, int]]:
         """Return the space that the VM takes in the pools of a host, unless its disks are there already."""

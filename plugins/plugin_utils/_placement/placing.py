@@ -21,7 +21,7 @@ _EVEN_ENOUGH = 3
 _ALL_WAYS = 8192
 
 
-def place(vms: Sequence[Vm], chooser: Chooser) -> list[tuple[Group, Choice]]:
+def place(vms: Sequence[Vm], chooser: Chooser, steps: int = _PACKING_STEPS) -> list[tuple[Group, Choice]]:
     """Put VMs that are on no host on the hosts of the chooser. Those that fit nowhere stay on none.
 
     Return the choices of the first attempt. They explain the VMs that are left over.
@@ -35,17 +35,18 @@ def place(vms: Sequence[Vm], chooser: Chooser) -> list[tuple[Group, Choice]]:
         first = [group[0].host for group in groups]
         for group in groups:
             chooser.put(group, None)
-        for group, host in zip(groups, pack(groups, chooser.hosts, chooser.policy) or first):
+        homes = [None if group[0].is_lost else group[0].origin for group in groups]
+        for group, host in zip(groups, pack(groups, homes, chooser.hosts, chooser.policy, steps) or first):
             chooser.put(group, host)
     return choices
 
 
 def pack(
-    groups: Sequence[Group], hosts: Sequence[Host], policy: Policy, steps: int = _PACKING_STEPS
+    groups: Sequence[Group], homes: Sequence[Host | None], hosts: Sequence[Host], policy: Policy, steps: int
 ) -> list[Host | None]:
     """Return a host for each group, or [] if no attempt fits all. A group that is left over comes earlier next time.
 
-    The groups are on no host before and after. The first attempts leave VMs where they come from.
+    The groups are on no host before and after. The first attempts leave each in its home.
     """
     hosts = [host for host in hosts if host.state == UP]
     room = sum(max(host.memory - host.memory_used, 0) for host in hosts)
@@ -56,7 +57,7 @@ def pack(
         # The fullest host first leaves the largest gaps. Chance gets around the cases in which that fails.
         noise, loyalty = 60 * (attempt % 3), max(0, 200 - 10 * attempt)
         for position, number in enumerate(order):
-            home = groups[number][0].origin
+            home = homes[number]
             ranked = sorted(hosts, key=lambda host: noise * random.random() - host.load() - loyalty * (host is home))
             if all(refusal(groups[number], host, policy) for host in ranked):
                 order.insert(random.randrange(position or 1), order.pop(position))
@@ -156,6 +157,17 @@ class Evener:
         return False
 
 
+def _keep_soft_rules(groups: Sequence[Group], chooser: Chooser) -> None:
+    """Choose again for the groups that break a soft rule. A later VM may have had no other host than theirs."""
+    for group in groups:
+        host, penalty = group[0].host, penalty_of(group)
+        if penalty:
+            chooser.put(group, None)
+            choice = chooser.choose(group)
+            best = choice.best
+            chooser.put(group, best if best and choice.scores[best].penalty < penalty else host)
+
+
 def place_well(vms: Sequence[Vm], hosts: Sequence[Host], policy: Policy) -> list[tuple[Group, Choice]]:
     """Place VMs, even out the load of a small cluster, and return choices that explain the final places."""
     choices = place(vms, Chooser(hosts, policy))
@@ -164,6 +176,8 @@ def place_well(vms: Sequence[Vm], hosts: Sequence[Host], policy: Policy) -> list
     loading = [group for group, _choice in choices if any(vm.running for vm in group)]
     if policy.evens_load and len(loading) > 1 and len(hosts) <= SMALL:
         Evener(loading, hosts, policy).run()
+    else:
+        _keep_soft_rules([group for group, _choice in choices], Chooser(hosts, policy))
     if all(group[0].host is choice.best for group, choice in choices):
         return choices
     chooser, final = Chooser(hosts, policy), []

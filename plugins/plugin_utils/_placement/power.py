@@ -74,7 +74,7 @@ def _regroup(hosts: Sequence[Host], steps: Steps) -> None:
     for chosen in islice(combinations(low, count), _MOST_CHOICES):
         kept, length = [host for host in hosts if host in chosen or host not in low], len(steps.done)
         put(vms, None)
-        targets = pack(groups, kept, policy, _REGROUPING_STEPS)
+        targets = pack(groups, sources, kept, policy, _REGROUPING_STEPS)
         for group, source in zip(groups, sources):
             put(group, source)
         reason = f"all VMs fit on {names_of(kept)}"
@@ -106,5 +106,5 @@ def _suffice(hosts: Sequence[Host], policy: Policy) -> bool:
         bool(up)
         and (2 * votes > len(hosts) or not policy.keep_quorum)
         and sum(not host.vms for host in up) >= max(policy.hosts_in_reserve, is_overloaded)
-        and not (policy.ha_reservation and any(losses(hosts, policy)))
+        and not (policy.ha_reservation and losses(hosts, policy))
     )

@@ -17,11 +17,13 @@ from .placing import place, place_well
 from .policy import POWER_SAVING, Policy, read_policy
 from .power import can_switch, switch
 from .quotas import check_quotas
-from .reserve import losses
-from .rules import Names, broken_rules, read_rules
+from .repair import overloads
+from .reserve import cure, losses
+from .rules import Names, broken_pins, broken_rules, read_rules
 
 Result = dict[str, Any]
 _SHOWN = 8
+_CHECKING = ("rebalance", "check_rules")
 
 
 def answer(options: Entry) -> Result:
@@ -34,7 +36,8 @@ def answer(options: Entry) -> Result:
         raise ValidationError("evacuate names the hosts of 'request: evacuate'; set both, or neither.")
     hosts, vms = read_cluster(options["hosts"], options.get("vms") or (), policy)
     warnings: list[str] = []
-    rules = read_rules(options.get("affinity") or (), hosts, vms, warnings)
+    pins = broken_pins(vms) if request in _CHECKING else []
+    rules = read_rules([*(options.get("affinity") or ()), *pins], hosts, vms, warnings)
     existing, silent = [vm for vm in vms if vm.origin], [host.name for host in hosts if host.state == UNREACHABLE]
     quotas = check_quotas(options.get("quotas") or (), existing, vms if request == "place" else existing, silent)
     before = {host.name: round(host.load(), 1) for host in hosts}
@@ -50,6 +53,8 @@ def answer(options: Entry) -> Result:
         result |= {"power_off": [host.name for host in off], "power_on": [host.name for host in on]}
     if request == "check_reserve" or policy.ha_reservation:
         _check_reserve(result, hosts, policy, "problems" if request == "check_reserve" else "warnings")
+    if request in _CHECKING:
+        result["warnings"] += overloads(hosts, policy)
     broken = broken_rules(rules)
     if request == "check_rules":
         result["problems"] += [_broken(rule) for rule in broken if rule["hard"]]
@@ -85,11 +90,10 @@ def _broken(rule: Entry) -> str:
 
 
 def _check_reserve(result: Result, hosts: Sequence[Host], policy: Policy, key: str) -> None:
-    found = list(losses(hosts, policy))
+    found = losses(hosts, policy)
     result["reserve"] = {host.name: [vm.name for vm in vms] for host, vms in found}
     result[key] += [
-        f"After the loss of {host.name}, no room is left for {names_of(vms)}; add a host, or stop other VMs."
-        for host, vms in found
+        f"After the loss of {host.name}, no room is left for {names_of(vms)}; {cure(host, vms)}." for host, vms in found
     ]
 
 

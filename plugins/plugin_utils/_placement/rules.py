@@ -83,6 +83,15 @@ def _of_ha(vm: Vm) -> Iterator[dict[str, Any]]:
             yield {**rule, "hard": option == "avoid", "ranked": option == "prefer"}
 
 
+def broken_pins(vms: Sequence[Vm]) -> list[Entry]:
+    """Return a rule for each VM that is on a host to which it is not pinned."""
+    return [
+        {"name": f"pinned_to of {vm.name}", "type": ON_HOSTS, "vms": [vm.name], "hosts": sorted(vm.pins)}
+        for vm in vms
+        if vm.pins and vm.host and vm.host.name not in vm.pins
+    ]
+
+
 def _rule(entry: Entry, host_names: Names[Host], vm_names: Names[Vm], warnings: list[str]) -> Rule:
     if bool(entry.get("hosts")) != (entry["type"] in (ON_HOSTS, NOT_ON_HOSTS)):
         raise ValidationError("hosts is required for the types on_hosts and not_on_hosts, and only for them.")
@@ -126,10 +135,15 @@ def _allowed(vm: Vm, hosts: Sequence[Host]) -> Sequence[Host]:
     return hosts
 
 
+def _causes(vm: Vm) -> set[str]:
+    """Return the names of what `_allowed` applies."""
+    pins = {f"pinned_to of {member.name}" for member in vm.group if member.pins}
+    return pins | {f"'{rule.name}'" for rule in _limits(vm) if rule.name not in pins}
+
+
 def _contradictions(rules: Sequence[Rule], hosts: Sequence[Host], vms: Sequence[Vm]) -> Iterator[str]:
     for vm in (vm for vm in vms if vm is vm.group[0] and hosts and not _allowed(vm, hosts)):
-        causes = {f"'{rule.name}'" for rule in (*_limits(vm), *filter(_binds, vm.rules))}
-        causes |= {f"pinned_to of {member.name}" for member in vm.group if member.pins}
+        causes = _causes(vm) | {f"'{rule.name}'" for rule in filter(_binds, vm.rules)}
         yield f"No host is left for {names_of(vm.group)} by {' and '.join(sorted(causes))}."
     for rule in (rule for rule in rules if rule.hard and rule.type == APART):
         first: dict[Vm, Vm] = {}
@@ -141,7 +155,9 @@ def _contradictions(rules: Sequence[Rule], hosts: Sequence[Host], vms: Sequence[
         for vm in first:
             allowed.update(_allowed(vm, hosts) if len(allowed) < len(first) else ())
         if len(allowed) < len(first):
-            yield f"'{rule.name}' needs {len(first)} hosts, and its VMs can only use {len(allowed)}."
+            limits = " and ".join(sorted(set().union(*map(_causes, first)))) or "the size of the cluster"
+            left = names_of([host for host in hosts if host in allowed]) or "none"
+            yield f"'{rule.name}' needs {len(first)} hosts for {names_of(rule.vms)}, and has only {left} by {limits}."
 
 
 def breakers(rule: Rule) -> list[Vm]:

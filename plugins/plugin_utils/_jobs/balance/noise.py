@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 
 from ..._placement.balancing import balance
 from ..._placement.choice import SMALL
@@ -51,7 +52,8 @@ def _partners(done: Sequence[Step], hosts: list[Host]) -> list[list[Host]]:
 
 def _has_moves(hosts: Sequence[Host], policy: Policy) -> bool:
     rules = {rule: None for host in hosts for vm in host.vms.values() for rule in vm.rules}
-    trial = balance(hosts, list(rules), policy)
+    # The plan keeps the reserve, which these hosts alone do not show.
+    trial = balance(hosts, list(rules), replace(policy, ha_reservation=False))
     count = len(trial.done)
     trial.undo(0)
     return count > 0

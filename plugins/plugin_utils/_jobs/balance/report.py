@@ -11,7 +11,8 @@ from typing import Any
 from ..._cluster.tables import table
 from ..._engine.picture import Cluster
 from ..._placement.model import UP, names_of
-from ..._placement.reserve import losses
+from ..._placement.repair import overloads
+from ..._placement.reserve import cure, losses
 from ..._placement.rules import broken_rules
 from .moves import Balance
 
@@ -60,19 +61,14 @@ def _staying(found: Balance) -> Iterator[str]:
 
 
 def _problems(found: Balance) -> Iterator[str]:
-    cure = "run the playbook again" if found.postponed else "no possible move repairs it"
+    advice = "run the playbook again" if found.postponed else "no possible move repairs it"
     for rule in broken_rules(found.rules):
         places = ", ".join(f"{vm} on {host}" for vm, host in rule["vms"].items())
-        yield f"{'Hard' if rule['hard'] else 'Soft'} rule '{rule['rule']}' stays broken by {places}; {cure}."
-    for host in found.hosts:
-        if host.load() > 100 or host.cpu_load > found.policy.high_utilization:
-            yield f"{host.name} stays overloaded, with a load of {host.load():.0f} %."
+        yield f"{'Hard' if rule['hard'] else 'Soft'} rule '{rule['rule']}' stays broken by {places}; {advice}."
+    yield from overloads(found.hosts, found.policy)
     if found.policy.ha_reservation:
-        # What limits a migration does not limit a restart.
-        for vm in found.vms:
-            vm.pins, vm.refusals = frozenset(), {}
         for host, vms in losses(found.hosts, found.policy):
-            yield f"No reserve: if {host.name} is lost, no host has room for {names_of(vms)}; add one, or stop VMs."
+            yield f"No reserve: if {host.name} is lost, no host has room for {names_of(vms)}; {cure(host, vms)}."
 
 
 def result_of(cluster: Cluster, found: Balance) -> dict[str, dict[str, Any]]:

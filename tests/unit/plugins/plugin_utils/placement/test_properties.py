@@ -14,7 +14,14 @@ from ansible_collections.kvmops.datacenter.plugins.plugin_utils._placement.reque
 from hypothesis import given, reject
 from hypothesis import strategies as st
 
-from tests.unit.plugins.plugin_utils.placement.clusters import large_cluster, moved, small_cluster, states, violations
+from tests.unit.plugins.plugin_utils.placement.clusters import (
+    gib,
+    large_cluster,
+    moved,
+    small_cluster,
+    states,
+    violations,
+)
 
 POLICIES = [
     {"name": "evenly_distributed"},
@@ -76,6 +83,16 @@ def test_order_of_the_input_does_not_matter(seed, request):
             answer({**options, **{key: Random(seed).sample(items, len(items)) for key, items in lists.items()}})
             == result
         )
+
+
+@given(SEEDS)
+def test_even_load_does_not_cost_the_reserve(seed):
+    options = small_cluster(seed, fill=(0.4, 0.8), placed=True, rules=False)
+    vms = [{**vm, "cpu_usage": 1, **({"ha": {}} if gib(vm) > 12 else {})} for vm in options["vms"]]
+    options |= {"vms": vms, "policy": {"ha_reservation": True}, "request": "rebalance"}
+    before, result = answer({**options, "request": "check_reserve"}), answer(options)
+    assert sum(map(len, result["reserve"].values())) <= sum(map(len, before["reserve"].values()))
+    assert answer(moved(options, result["placement"]))["moves"] == []
 
 
 def test_large_cluster_only_examines_the_best_hosts():

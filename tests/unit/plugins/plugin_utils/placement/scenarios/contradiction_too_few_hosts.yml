@@ -12,5 +12,5 @@ given:
     - { type: apart, vms: [a, b, c] }
 expected:
   error: >-
-    These rules contradict each other; change one, or make it soft. 'a, b, c apart' needs 3 hosts, and its VMs can only use
-    2.
+    These rules contradict each other; change one, or make it soft. 'a, b, c apart' needs 3 hosts for a, b, c, and has only
+    h1, h2 by the size of the cluster.
