@@ -44,7 +44,7 @@ def repair(hosts: Sequence[Host], rules: Sequence[Rule], steps: Steps) -> None:
     policy = steps.policy
     for rule in sorted(rules, key=lambda rule: (not rule.hard, -rule.priority, rule.name)):
         loads = loads_of(list({member: None for vm in breakers(rule) for member in vm.group}))
-        loads.sort(key=lambda load: (_soft_change(load.group, hosts, policy), load.cost))
+        loads.sort(key=lambda load: (_soft_change(load.group, rule, hosts, policy), load.cost))
         reason = f"it breaks rule '{rule.name}'"
         for load in loads:
             if not set(load.group).isdisjoint(breakers(rule)):
@@ -56,8 +56,8 @@ def repair(hosts: Sequence[Host], rules: Sequence[Rule], steps: Steps) -> None:
                 _make_room(load.group, hosts, steps, reason)
 
 
-def _soft_change(group: Group, hosts: Sequence[Host], policy: Policy) -> float:
-    has_soft_rules = any(not rule.hard for vm in group for rule in vm.rules)
+def _soft_change(group: Group, broken: Rule, hosts: Sequence[Host], policy: Policy) -> float:
+    has_soft_rules = any(not rule.hard and rule is not broken for vm in group for rule in vm.rules)
     return _best_elsewhere(group, hosts, policy)[1] if has_soft_rules else 0
 
 
