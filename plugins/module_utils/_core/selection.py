@@ -66,6 +66,15 @@ class Selector:
                     groups[kind].setdefault(str(value), set()).add(index)
         return groups
 
+    @cached_property
+    def _with_prefix(self) -> dict[str, set[int]]:
+        found: dict[str, set[int]] = {}
+        for kind, groups in self._groups.items():
+            for name, vms in groups.items():
+                for word in _spellings(kind, name):
+                    found.setdefault(word, set()).update(vms)
+        return found
+
     def words(self, value: Any) -> list[str]:
         """Return the words of a variable."""
         return words_of(value, self._groups["vm"])
@@ -92,10 +101,8 @@ class Selector:
     def meanings(self, word: str) -> dict[str, set[int]]:
         """Return the VMs of a word for each of its meanings: "vm", `GROUP`, or a kind without its prefix."""
         found = self._without_prefix(word, ("vm", *self._bare))
-        kind = word.partition("_")[0]
-        groups = [vms for name, vms in self._groups.get(kind, {}).items() if word in _spellings(kind, name)]
-        if groups:
-            found[GROUP] = set().union(*groups)
+        if word in self._with_prefix:
+            found[GROUP] = set(self._with_prefix[word])
         if word == "all":
             found[GROUP] = set(range(len(self.vms)))
         if not found and (matches := self._matching(word)):
