@@ -16,5 +16,5 @@
       tags: [always]
 
     - name: Include the tasks for the scenario, or those for the hosts
-      ansible.builtin.include_tasks: tasks/molecule/{{ 'scenario' if __kvm_in_molecule else 'create' }}.yml
+      ansible.builtin.include_tasks: "{{ 'tasks/molecule/scenario.yml' if __kvm_in_molecule else 'tasks/molecule/create.yml' }}"
       tags: [always]

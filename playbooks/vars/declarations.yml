@@ -752,8 +752,8 @@ __awx_job_templates:
   molecule_create:
     description: Create VMs for a test, as Molecule does for the platforms of a scenario.
     survey:
-      kvm_molecule_instances: { question_name: The list of platforms as YAML, type: textarea, required: true }
-      kvm_molecule_public_key: { question_name: Public SSH key for the instances, type: textarea, required: true }
+      kvm_molecule_instances: { question_name: "The list of platforms as YAML, such as [{name: web, template: debian13}]", type: text, required: true }
+      kvm_molecule_public_key: { question_name: Public SSH key for the instances, type: text, required: true }
       kvm_molecule_scenario: { question_name: What they are for, type: text }
   molecule_destroy:
     description: Delete VMs that runs of Molecule have left. Without answers, list them.

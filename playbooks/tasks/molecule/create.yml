@@ -36,7 +36,7 @@
 
 - name: Keep the instances for AWX and for JSON
   ansible.builtin.set_stats:
-    data: {kvm_molecule: "{{ __kvm_plan.hosts[inventory_hostname].instances }}"}
+    data: {molecule_instances: "{{ __kvm_plan.hosts[inventory_hostname].instances }}"}
     aggregate: false
   run_once: true
 

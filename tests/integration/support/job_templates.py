@@ -21,7 +21,6 @@ from tools.link import ROOT
 JOB_TEMPLATES = yaml.safe_load((ROOT / "playbooks" / "vars" / "declarations.yml").read_text())["__awx_job_templates"]
 ANSWER_TYPES = {
     "text": str,
-    "textarea": str,
     "password": str,
     "integer": int,
     "multiplechoice": str,

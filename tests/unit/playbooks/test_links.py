@@ -83,6 +83,7 @@ def test_each_step_is_a_file_and_each_file_is_used():
     used = {*steps, *(ROOT / f"playbooks/tasks/site/{part}.yml" for part in (*PARTS, "vms_with_rights"))}
     for file, text in TEXTS.items():
         used.update((file.parent / name).resolve() for name in re.findall(r"(?:_tasks|file): ([\w./]+)", text))
+        used.update(file.parent / name for name in re.findall(r"'(tasks/[\w./]+)'", text))
         for role, name in re.findall(r"name: kvmops\.datacenter\.(\w+)\n(?: +tasks_from: (\w+))?", text):
             used.add(ROOT / f"roles/{role}/tasks/{name or 'main'}.yml")
     assert TASK_FILES - used == set()

@@ -74,6 +74,16 @@ ALLOWED: dict[str, set[str]] = {
         "plugin_utils/_engine/store.py:put replace",
         "plugin_utils/_engine/store.py:put write_text",
     },
+    "the temporary directory of Molecule": {
+        "plugin_utils/_jobs/molecule/scenario.py:_begin_run replace",
+        "plugin_utils/_jobs/molecule/scenario.py:_begin_run unlink",
+        "plugin_utils/_jobs/molecule/scenario.py:_begin_run write_text",
+        "plugin_utils/_jobs/molecule/scenario.py:_play write_text",
+        "plugin_utils/_jobs/molecule/scenario.py:create shutil.rmtree",
+        "plugin_utils/_jobs/molecule/scenario.py:create write_text",
+        "plugin_utils/_jobs/molecule/scenario.py:destroy shutil.rmtree",
+        "plugin_utils/_jobs/molecule/scenario.py:destroy unlink",
+    },
     "files of the collection in /run": {
         "module_utils/_core/locks.py:lock_objects open",
         "module_utils/_host/monitoring/sampler.py:_replace os.replace",

@@ -77,7 +77,7 @@ class Scenario:
             if not earlier:
                 shutil.rmtree(self._directory)
             raise
-        found = result["data"].get("kvm_molecule", {})
+        found = result["data"].get("molecule_instances", {})
         logins = [self._login(instance, found.get(str(instance["name"]), {})) for instance in instances]
         self._instance_config.write_text(json.dumps(logins), encoding="utf-8")
         inventory = {login["instance"]: _host_variables(login) for login in logins}
