@@ -202,9 +202,9 @@ def test_molecule_create(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
 @pytest.mark.oldest
 def test_molecule_destroy(jobs: Jobs, lab: Lab, run_module: Modules) -> None:
     labels = {"fleet": "molecule-0a1b", "metadata": {"molecule_created": "unknown"}}
-    assert_success(run_module(FIRST, "kvm_vm", name=NAME, **EMPTY, **labels))
+    assert_success(run_module(FIRST, "kvm_vm", name=f"{NAME}-0a1b", **EMPTY, **labels))
     jobs.run("molecule_destroy", {"kvm_molecule_run": "0a1b"}, FIRST)
-    assert NAME not in [domain.name() for domain in lab.libvirt(FIRST).listAllDomains()]
+    assert f"{NAME}-0a1b" not in [domain.name() for domain in lab.libvirt(FIRST).listAllDomains()]
 
 
 @pytest.mark.oldest
